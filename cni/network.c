@@ -9,10 +9,12 @@
 #include <string.h>
 #include <sys/stat.h>
 #include "cni/leases.h"
+#include "cni/nftables.h"
 #include "cni/ports.h"
 #include "cni/result.h"
 #include "common/base/mem.h"
 #include "common/linux/pod_bridge.h"
+#include "common/linux/pod_routing.h"
 
 static int open_netns(const struct cni_call *call, struct error **err)
 {
@@ -31,6 +33,17 @@ static bool enter(int netns, struct error **err)
     return false;
 }
 
+static bool route_between_pods(const struct link *bridge, struct error **err)
+{
+    cleanup_buf struct buf commands = {0};
+    pod_routing_print_changes(&commands, bridge);
+    if (!commands.len || nftables_run(buf_str(&commands), err))
+        return true;
+    error_wrap(err,
+               "run `modprobe br_netfilter`, because the rules that replace that module failed");
+    return false;
+}
+
 /* The bridge with the ranges' gateways as its addresses. */
 static bool prepare_bridge(struct netlink *n, const struct cni_config *c, struct link *bridge,
                            struct error **err)
@@ -40,7 +53,7 @@ static bool prepare_bridge(struct netlink *n, const struct cni_config *c, struct
     for (size_t i = 0; i < c->range_count; i++)
         if (!pod_bridge_set_range(n, bridge, &c->ranges[i].network, c->ranges[i].prefix, err))
             return false;
-    return true;
+    return !pod_routing_is_needed() || route_between_pods(bridge, err);
 }
 
 struct network {

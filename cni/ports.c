@@ -3,11 +3,10 @@
  * the host. When a port is opened, its old UDP conntrack entries are dropped, or existing flows
  * would bypass the new rule. */
 #include "cni/ports.h"
-#include <dlfcn.h>
 #include <errno.h>
-#include <nftables/libnftables.h>
 #include <string.h>
 #include "cni/conntrack.h"
+#include "cni/nftables.h"
 #include "common/linux/host_port_tables.h"
 #include "common/base/mem.h"
 #include "common/linux/netlink_link.h"
@@ -45,38 +44,11 @@ void ports_print_rules(struct buf *out, const struct cni_config *c, const struct
     }
 }
 
-/* libnftables is opened only when there is something for it to do: most pods have no such ports,
- * and loading it takes longer than all else. */
-static bool run_nft_commands(const char *commands, struct error **err)
+static bool write_tables(const char *rules, bool has_fib, struct error **err)
 {
-    void *library = dlopen("libnftables.so.1", RTLD_NOW);
-    if (!library) {
-        error_setf(err, "host ports need libnftables: %s", dlerror());
-        return false;
-    }
-    __typeof__(nft_ctx_new) *create = (__typeof__(create))dlsym(library, "nft_ctx_new");
-    __typeof__(nft_ctx_buffer_error) *buffer =
-        (__typeof__(buffer))dlsym(library, "nft_ctx_buffer_error");
-    __typeof__(nft_run_cmd_from_buffer) *run_buffer =
-        (__typeof__(run_buffer))dlsym(library, "nft_run_cmd_from_buffer");
-    __typeof__(nft_ctx_free) *free_context =
-        (__typeof__(free_context))dlsym(library, "nft_ctx_free");
-    __typeof__(nft_ctx_get_error_buffer) *message =
-        (__typeof__(message))dlsym(library, "nft_ctx_get_error_buffer");
-    bool complete = create && free_context && buffer && run_buffer && message;
-    struct nft_ctx *ctx = complete ? create(NFT_CTX_DEFAULT) : NULL;
-    if (!ctx) {
-        error_setf(err, "libnftables cannot be used");
-        return false;
-    }
-    buffer(ctx);
-    bool ok = run_buffer(ctx, commands) == 0;
-    if (!ok) {
-        const char *text = message(ctx);
-        error_setf(err, "nftables: %.*s", text ? (int)strcspn(text, "\n") : 0, text ? text : "");
-    }
-    free_context(ctx);
-    return ok;
+    cleanup_buf struct buf commands = {0};
+    host_port_tables_print(&commands, rules, has_fib);
+    return nftables_run(buf_str(&commands), err);
 }
 
 /* Connections to 127.0.0.1:PORT lead through the bridge only while its `route_localnet` is on. That
@@ -84,13 +56,12 @@ static bool run_nft_commands(const char *commands, struct error **err)
  * is on only while they are there. */
 static bool update_tables(const char *dir, const char *bridge, struct error **err)
 {
-    cleanup_buf struct buf rules = {0}, commands = {0};
+    cleanup_buf struct buf rules = {0};
     host_port_tables_read_rules(dir, &rules);
-    host_port_tables_print(&commands, buf_str(&rules));
     bool guarded = host_port_tables_has_family(buf_str(&rules), AF_INET);
     if (!guarded)
         link_set("ipv4", bridge, "route_localnet", "0");
-    if (!run_nft_commands(buf_str(&commands), err))
+    if (!write_tables(buf_str(&rules), true, NULL) && !write_tables(buf_str(&rules), false, err))
         return false;
     if (guarded)
         link_set("ipv4", bridge, "route_localnet", "1");

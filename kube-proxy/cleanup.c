@@ -3,6 +3,7 @@
 #include "common/linux/host_port_tables.h"
 #include "common/base/mem.h"
 #include "common/linux/pod_bridge.h"
+#include "common/linux/pod_routing.h"
 #include "kube-proxy/cni_config.h"
 #include "kube-proxy/localhost_routing.h"
 #include "kube-proxy/network_agent.h"
@@ -22,6 +23,7 @@ static bool remove_tables(struct error **err)
     cleanup_buf struct buf commands = {0};
     for (size_t i = 0; i < ARRAY_LEN(tables); i++)
         nft_print_removal(&commands, tables[i]);
+    pod_routing_print_changes(&commands, NULL);
     struct nft *nft = nft_new(err);
     bool ok = nft && nft_run(nft, buf_str(&commands), err);
     nft_free(nft);

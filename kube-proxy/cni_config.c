@@ -1,32 +1,13 @@
 #include "kube-proxy/cni_config.h"
-#include <dirent.h>
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/linux/cni_file.h"
 #include "common/linux/pod_bridge.h"
 #include "common/base/text.h"
 
 /* The kubelet writes this file. Without Skiff's plugin, it names the standard bridge plugin. */
 #define KUBELET_FILE "10-skiff.conflist"
-
-/* The caller frees the name. */
-static char *first_configuration(const char *conf_dir)
-{
-    char *first = NULL;
-    DIR *dir = opendir(conf_dir);
-    if (!dir)
-        return NULL;
-    for (const struct dirent *e; (e = readdir(dir));) {
-        const char *dot = strrchr(e->d_name, '.');
-        if (dot && one_of(dot, ".conf,.conflist,.json") &&
-            (!first || strcmp(e->d_name, first) < 0)) {
-            free(first);
-            first = mem_strdup(e->d_name);
-        }
-    }
-    closedir(dir);
-    return first;
-}
 
 static void add_range(struct cni_network *network, const char *text)
 {
@@ -39,14 +20,8 @@ static void add_range(struct cni_network *network, const char *text)
 bool cni_network_read(const char *conf_dir, struct cni_network *out)
 {
     *out = (struct cni_network){0};
-    cleanup_free char *name = first_configuration(conf_dir);
-    if (!name)
-        return false;
-    cleanup_free char *path = mem_printf("%s/%s", conf_dir, name);
-    cleanup_buf struct buf text = {0};
-    if (!buf_read_file(&text, path, NULL))
-        return false;
-    cleanup_json cJSON *config = json_parse(buf_str(&text), text.len, NULL);
+    cleanup_free char *name = NULL;
+    cleanup_json cJSON *config = cni_read_active(conf_dir, &name);
     const cJSON *plugins = json_get(config, "plugins"), *range;
     const cJSON *plugin = plugins ? cJSON_GetArrayItem(plugins, 0) : config;
     const char *type = json_str_or(plugin, "type", "");

@@ -1,5 +1,5 @@
 /* Restores what the CNI plugin has set up: the bridge with its addresses and routes, the pods'
- * ports, and the hostPort tables.
+ * ports, the table that replaces br_netfilter, and the hostPort tables.
  * It works from the plugin's own configuration and files, so that the two never disagree. */
 #include "kube-proxy/cni_repair.h"
 #include <errno.h>
@@ -8,10 +8,12 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include "common/base/text.h"
 #include "common/linux/host_port_tables.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/linux/pod_bridge.h"
+#include "common/linux/pod_routing.h"
 #include "kube-proxy/cni_config.h"
 #include "kube-proxy/conntrack.h"
 #include "kube-proxy/table_query.h"
@@ -20,20 +22,24 @@ struct cni_repair {
     char *conf_dir;
     struct nft *nft;
     struct timespec conf_modified; /* of the directory, when it was last read */
-    bool retry;
+    bool retry, has_fib;
+    bool routes_between_pods; /* at the last run */
+    char *host_port_commands; /* the last that were run */
     uint64_t handles[2]; /* of the hostPort tables of both families, when they were last right */
 };
 
-struct cni_repair *cni_repair_new(const char *conf_dir, struct nft *nft)
+struct cni_repair *cni_repair_new(const char *conf_dir, struct nft *nft, kernel_option_set missing)
 {
     struct cni_repair *r = mem_alloc(sizeof *r);
     *r = (struct cni_repair){.conf_dir = mem_strdup(conf_dir ? conf_dir : ""), .nft = nft};
+    r->has_fib = !(missing & (KERNEL_BIT(KERNEL_NFT_FIB_IPV4) | KERNEL_BIT(KERNEL_NFT_FIB_IPV6)));
     return r;
 }
 
 void cni_repair_free(struct cni_repair *r)
 {
     free(r->conf_dir);
+    free(r->host_port_commands);
     free(r);
 }
 
@@ -45,8 +51,9 @@ static bool repair_ports(struct netlink *n, const struct link *bridge, struct er
     bool ok = link_list_all(n, &links, err);
     for (size_t i = 0; ok && i < links.count; i++) {
         const struct link *port = &links.items[i];
+        bool is_intact = port->up && port->group == link_port_group(bridge);
         if (!pod_bridge_is_port(port) ||
-            (port->master && (port->master != bridge->index || port->up)))
+            (port->master && (port->master != bridge->index || is_intact)))
             continue;
         struct error *failure = NULL;
         struct link now;
@@ -106,6 +113,18 @@ static bool repair_bridge(const struct cni_network *network, bool *created, stru
     return true;
 }
 
+static bool repair_routing(const struct cni_repair *r, const struct cni_network *network,
+                           struct error **err)
+{
+    cleanup_netlink struct netlink n = {0};
+    cleanup_buf struct buf commands = {0};
+    struct link bridge;
+    if (!netlink_open(&n, NETLINK_ROUTE, err) || !link_find(&n, network->bridge, &bridge, err))
+        return false;
+    pod_routing_print_changes(&commands, bridge.index ? &bridge : NULL);
+    return !commands.len || nft_run(r->nft, buf_str(&commands), err);
+}
+
 static bool table_is_missing(const char *rules, int family)
 {
     return host_port_tables_has_family(rules, family) &&
@@ -156,11 +175,15 @@ static bool repair_host_ports(struct cni_repair *r, const struct cni_network *ne
     bool missing = table_is_missing(rules, AF_INET) || table_is_missing(rules, AF_INET6);
     /* New tables are the plugin's, or out-of-date ones from a saved ruleset. */
     bool replaced = note_handles(r);
-    if (missing || replaced) {
-        host_port_tables_print(&commands, rules);
+    host_port_tables_print(&commands, rules, r->has_fib);
+    bool has_old_addresses = !r->has_fib && r->host_port_commands &&
+                             !same_text(r->host_port_commands, buf_str(&commands));
+    if (missing || replaced || has_old_addresses) {
         if (!nft_run(r->nft, buf_str(&commands), err))
             return false;
         note_handles(r);
+        free(r->host_port_commands);
+        r->host_port_commands = buf_take(&commands);
     }
     if (missing) {
         forget_udp_flows(rules);
@@ -178,12 +201,15 @@ void cni_repair_run(struct cni_repair *r, struct kernel_changes changed)
     struct stat dir;
     if (stat(r->conf_dir, &dir) != 0)
         return;
-    bool everything = r->retry || dir.st_mtim.tv_sec != r->conf_modified.tv_sec ||
+    bool routes = pod_routing_is_needed();
+    bool everything = r->retry || routes != r->routes_between_pods ||
+                      dir.st_mtim.tv_sec != r->conf_modified.tv_sec ||
                       dir.st_mtim.tv_nsec != r->conf_modified.tv_nsec;
     if (!everything && !changed.network && !changed.ruleset && !changed.ports)
         return;
     r->conf_modified = dir.st_mtim;
     r->retry = false;
+    r->routes_between_pods = routes;
     cleanup_cni_network struct cni_network network = {0};
     if (!cni_network_read(r->conf_dir, &network))
         return;
@@ -191,7 +217,10 @@ void cni_repair_run(struct cni_repair *r, struct kernel_changes changed)
     bool new_bridge = false;
     if (everything || changed.network || changed.ports)
         r->retry = !repair_bridge(&network, &new_bridge, &bridge_error);
-    if (network.data_dir && (everything || changed.ruleset || new_bridge))
+    if (!r->retry && (everything || routes))
+        r->retry = !repair_routing(r, &network, &bridge_error);
+    if (network.data_dir &&
+        (everything || changed.ruleset || new_bridge || (changed.network && !r->has_fib)))
         r->retry |= !repair_host_ports(r, &network, new_bridge, &ports_error);
     if (bridge_error)
         log_error("Could not set up the pods' bridge", "err", error_message(bridge_error));

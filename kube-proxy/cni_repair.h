@@ -2,11 +2,12 @@
  * stops: the bridge with the first address of the node's pod range, and the hostPort rules. */
 #pragma once
 #include "kube-proxy/kernel_watch.h"
+#include "common/linux/kernel_options.h"
 #include "kube-proxy/nft.h"
 
 struct cni_repair;
 /* nft is borrowed. With conf_dir NULL or "", nothing is ever done. */
-struct cni_repair *cni_repair_new(const char *conf_dir, struct nft *nft);
+struct cni_repair *cni_repair_new(const char *conf_dir, struct nft *nft, kernel_option_set missing);
 void cni_repair_free(struct cni_repair *r);
 /* To be called periodically. It does nothing unless the kernel or the configuration has changed, or
  * the last attempt failed. Failures are logged. */

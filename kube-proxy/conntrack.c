@@ -8,7 +8,7 @@
 #include <netinet/in.h>
 #include <string.h>
 #include "common/base/mem.h"
-#include "kube-proxy/own_addresses.h"
+#include "common/linux/own_addresses.h"
 
 /* The status of an attempt, within its mask. */
 enum { ATTEMPT_STATUS = IPS_DST_NAT, ATTEMPT_MASK = IPS_DST_NAT | IPS_SEEN_REPLY };

@@ -12,7 +12,7 @@
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
 #include "kube-proxy/health_page.h"
-#include "kube-proxy/own_addresses.h"
+#include "common/linux/own_addresses.h"
 
 struct check {
     char *ns, *name;

@@ -17,13 +17,12 @@
 #include "common/program/validate_only.h"
 #include "common/trace/span_export.h"
 #include "kube-proxy/api_servers.h"
-#include "kube-proxy/bridge.h"
 #include "kube-proxy/cleanup.h"
 #include "kube-proxy/config.h"
 #include "kube-proxy/config_watch.h"
+#include "kube-proxy/kernel_support.h"
 #include "kube-proxy/localhost_routing.h"
 #include "kube-proxy/network_agent.h"
-#include "kube-proxy/nft.h"
 #include "kube-proxy/proxy.h"
 
 static char *kubeconfig, *node_name, *healthz_address, *metrics_address, *api_servers_file;
@@ -185,16 +184,6 @@ static bool read_config_file(struct error **err)
                               err);
 }
 
-/* Both families' rules are one transaction, so a refused one for IPv6 would stop IPv4 too. */
-static void fall_back_to_ipv4(struct settings *settings)
-{
-    int families[2];
-    settings->ipv4_only =
-        settings_families(settings, families) == 2 && !nft_has_fib("ip6") && nft_has_fib("ip");
-    if (settings->ipv4_only)
-        log_warn("The kernel lacks nft_fib_ipv6; programming Services and routes for IPv4 only");
-}
-
 static bool check_role(struct error **err)
 {
     if (*mode && !one_of(mode, "iptables,nftables"))
@@ -251,15 +240,13 @@ static bool run_proxy(struct error **err)
         error_setf(err, "--kubeconfig is required");
         return false;
     }
-    if (!kube_client_config_find(kubeconfig, &config, err))
+    if (!kernel_support_probe(&settings, err) || !kube_client_config_find(kubeconfig, &config, err))
         return false;
     config.servers_file = mem_strdup(api_servers_file);
     struct kube_client *client = component_connect(&config, "kube-proxy", err);
     if (!client || !local_pods_enable_offline(offline_dir, err))
         return false;
     span_export_start_client("kube-proxy", node_name, client);
-    bridge_see_to_netfilter();
-    fall_back_to_ipv4(&settings);
     if (same_text(only, "pod-network"))
         return run_pod_network(client, &settings, err);
     if (!settings.localhost_node_ports)

@@ -161,7 +161,7 @@ static bool start_parts(struct agent *agent, struct error **err)
     if (!(agent->nft = nft_new(err)) || !(agent->network = pod_network_new(agent->nft, err)) ||
         !(agent->kernel = kernel_watch_new(err)))
         return false;
-    agent->cni = cni_repair_new(o->cni_conf_dir, agent->nft);
+    agent->cni = cni_repair_new(o->cni_conf_dir, agent->nft, o->settings->missing_options);
     if (o->network_policy && !(agent->enforcer = enforcer_start(o->client, o->node_name, err)))
         return false;
     agent->queries = query_server_start(agent->enforcer, err);

@@ -1,7 +1,9 @@
 #include "kube-proxy/nft.h"
+#include <errno.h>
 #include <nftables/libnftables.h>
 #include <string.h>
 #include "common/base/mem.h"
+#include "kube-proxy/nft_split.h"
 
 struct nft {
     struct nft_ctx *ctx;
@@ -40,6 +42,10 @@ bool nft_run(struct nft *n, const char *commands, struct error **err)
     bool ok = nft_run_cmd_from_buffer(n->ctx, commands) == 0;
     /* Getting the buffers also empties them. */
     const char *message = nft_ctx_get_error_buffer(n->ctx);
+    nft_ctx_get_output_buffer(n->ctx);
+    cleanup_free char *first = NULL, *second = NULL;
+    if (!ok && message && strstr(message, strerror(EMSGSIZE)) && nft_split(commands, &first, &second))
+        return nft_run(n, first, err) && nft_run(n, second, err);
     if (!ok) {
         /* Its first line tells what is wrong, the second repeats the command, which may be long. */
         const char *text = message && *message ? message : "unknown error";
@@ -48,20 +54,6 @@ bool nft_run(struct nft *n, const char *commands, struct error **err)
         error_setf(err, "nftables: %.*s%s%.*s", shown_length(text), text, *command ? ": " : "",
                    shown_length(command), command);
     }
-    nft_ctx_get_output_buffer(n->ctx);
-    return ok;
-}
-
-bool nft_has_fib(const char *family)
-{
-    struct nft *n = nft_new(NULL);
-    if (!n)
-        return false;
-    cleanup_free char *rule =
-        mem_printf("table %s skiff-trial { chain c { fib daddr type local; }; }", family);
-    nft_ctx_set_dry_run(n->ctx, true);
-    bool ok = nft_run(n, rule, NULL);
-    nft_free(n);
     return ok;
 }
 

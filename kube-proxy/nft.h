@@ -11,10 +11,9 @@
 struct nft;
 struct nft *nft_new(struct error **err);
 void nft_free(struct nft *n);
-/* All of the commands or none of them. */
+/* All of the commands or none of them. The exception is a user namespace, where a socket's buffer
+ * cannot be enlarged: there, a transaction of more than about 200 KB is sent in parts. */
 bool nft_run(struct nft *n, const char *commands, struct error **err);
-/* Whether the kernel accepts the fib expression in a table of the family "ip" or "ip6". */
-bool nft_has_fib(const char *family);
 /* Appends the commands that remove a table, such as "ip kube-proxy", if it exists. */
 void nft_print_removal(struct buf *out, const char *table);
 /* In several transactions, each with a part of the elements: in a third less time and a tenth of

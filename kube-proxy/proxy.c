@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <string.h>
 #include <time.h>
+#include "common/linux/own_addresses.h"
 #include "common/program/component.h"
 #include "common/client/informer.h"
 #include "common/json/json.h"
@@ -435,6 +436,9 @@ static void look_at_options(struct proxy *p)
         service_ranges_set(&f->ranges, f->family, &setting, json, cidrs.count);
         struct rules_options o =
             settings_table_options(p->settings, f->family, node ? node->json : NULL, &f->ranges);
+        if (p->settings->missing_options &
+            KERNEL_BIT(f->family == AF_INET ? KERNEL_NFT_FIB_IPV4 : KERNEL_NFT_FIB_IPV6))
+            o.own_addresses = own_addresses_text(f->family);
         if (f->rules)
             p->everything |= rules_configure(f->rules, &o);
         else
@@ -663,7 +667,7 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     p->nft = nft;
     p->network = network;
     p->kernel = kernel;
-    p->cni = cni_repair_new(o->only_services ? "" : o->cni_conf_dir, nft);
+    p->cni = cni_repair_new(o->only_services ? "" : o->cni_conf_dir, nft, o->settings->missing_options);
     latency_start();
     p->duration = metric_new(METRIC_HISTOGRAM, "kubeproxy_sync_proxy_rules_duration_seconds",
                              "SyncProxyRules latency in seconds", "", NULL);

@@ -14,6 +14,7 @@ bool rules_options_equal(const struct rules_options *a, const struct rules_optio
            same(a->pods_by, b->pods_by) && same(a->pods, b->pods) &&
            same(a->node_port_addresses, b->node_port_addresses) &&
            same(a->non_masquerade_cidrs, b->non_masquerade_cidrs) &&
+           same(a->own_addresses, b->own_addresses) && a->lacks_numgen == b->lacks_numgen &&
            a->localhost_node_ports == b->localhost_node_ports &&
            a->masquerade_mark == b->masquerade_mark && a->masquerade_all == b->masquerade_all;
 }
@@ -26,6 +27,7 @@ struct rules_options rules_options_copy(const struct rules_options *o)
     copy.pods = mem_strdup(o->pods);
     copy.node_port_addresses = mem_strdup(o->node_port_addresses);
     copy.non_masquerade_cidrs = mem_strdup(o->non_masquerade_cidrs);
+    copy.own_addresses = mem_strdup(o->own_addresses);
     return copy;
 }
 
@@ -36,5 +38,6 @@ void rules_options_clear(struct rules_options *o)
     free((char *)o->pods);
     free((char *)o->node_port_addresses);
     free((char *)o->non_masquerade_cidrs);
+    free((char *)o->own_addresses);
     *o = (struct rules_options){0};
 }

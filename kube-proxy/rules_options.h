@@ -17,6 +17,8 @@ struct rules_options {
     const char *non_masquerade_cidrs;
     uint32_t masquerade_mark; /* one bit of the packet's mark */
     bool masquerade_all;      /* also what pods send to cluster IPs */
+    bool lacks_numgen;
+    const char *own_addresses; /* the node's, if the kernel lacks the fib expression; else NULL */
 };
 bool rules_options_equal(const struct rules_options *a, const struct rules_options *b);
 /* The copy's strings are its own. */

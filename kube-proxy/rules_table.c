@@ -26,6 +26,7 @@ const char *const rules_map_names[RULES_MAP_COUNT] = {
     [RULES_SOURCES] = "sources",
 };
 
+/* After typeof, numgen only names a type for libnftables. The kernel need not have it. */
 static const char *const map_types[RULES_MAP_COUNT] = {
     [RULES_SERVICE_IPS] = "map @N { typeof @K : verdict; }",
     [RULES_NODE_PORTS] = "map @N { typeof @k : verdict; }",
@@ -49,6 +50,19 @@ const char *rules_family(const struct rules_options *o)
 static char *one_or_set(const char *ranges)
 {
     return mem_printf(strchr(ranges, ',') ? "{ %s }" : "%s", ranges);
+}
+
+/* Matches if the field, "saddr" or "daddr", is an address of this node. The caller frees it. */
+static char *local_match(const struct rules_options *o, const char *field)
+{
+    return o->own_addresses ? mem_printf("%s %s { %s }", rules_family(o), field, o->own_addresses)
+                            : mem_printf("fib %s type local", field);
+}
+
+/* "mod N" follows. `meta random` has no such operator, but its hash is just as evenly spread. */
+static const char *random_number(const struct rules_options *o)
+{
+    return o->lacks_numgen ? "jhash meta random" : "numgen random";
 }
 
 /* What stands for a mark of a template; the caller frees. NULL: it is none. */
@@ -77,11 +91,14 @@ static char *value_of(char mark, const struct rules_options *o, const char *name
         cleanup_free char *outward = o->localhost_node_ports
                                          ? mem_strdup("")
                                          : mem_printf("%s daddr != %s ", family, loopback);
+        cleanup_free char *local = local_match(o, "daddr");
         if (!o->node_port_addresses)
-            return mem_printf("%sfib daddr type local", outward);
+            return mem_printf("%s%s", outward, local);
         cleanup_free char *ranges = one_or_set(o->node_port_addresses);
-        return mem_printf("%s%s daddr %s fib daddr type local", outward, family, ranges);
+        return mem_printf("%s%s daddr %s %s", outward, family, ranges, local);
     }
+    case 'L': /* comes from this node */
+        return local_match(o, "saddr");
     case 'M':
         return mem_printf("0x%x", o->masquerade_mark);
     case 'm':
@@ -229,15 +246,15 @@ void rules_print_pick(struct buf *out, const struct rules_options *o, enum rules
     const size_t tries[] = {n, 1};
     for (size_t i = 0; i < ARRAY_LEN(tries); i++)
         buf_printf(
-            out, "meta l4proto { tcp, udp, sctp } dnat to %s . numgen random mod %zu map @%s:%u\n",
-            key, tries[i], rules_map_names[targets], port);
+            out, "meta l4proto { tcp, udp, sctp } dnat to %s . %s mod %zu map @%s:%u\n",
+            key, random_number(o), tries[i], rules_map_names[targets], port);
 }
 
 void rules_print_spread(struct buf *out, const struct rules_options *o, const struct proxy_group *g)
 {
     char ip[ADDRESS_TEXT_MAX];
-    buf_printf(out, "meta l4proto %s dnat %s to numgen random mod %zu map { ",
-               proxy_protocol_name(g->protocol), rules_family(o), g->count);
+    buf_printf(out, "meta l4proto %s dnat %s to %s mod %zu map { ",
+               proxy_protocol_name(g->protocol), rules_family(o), random_number(o), g->count);
     for (size_t i = 0; i < g->count; i++)
         buf_printf(out, "%s%zu : %s . %d", i ? ", " : "", i, address_text(&g->endpoints[i].ip, ip),
                    g->endpoints[i].port);
@@ -255,7 +272,7 @@ void rules_print_by_source(struct buf *out, const struct rules_options *o, const
     if (o->pods)
         print_template(out, o, inside, "@P goto @N\n");
     /* The address may be this node's own, and then the client's too. */
-    print_template(out, o, masquerade_inside, "fib saddr type local goto @N\n");
+    print_template(out, o, masquerade_inside, "@L goto @N\n");
     if (outside)
         print_template(out, o, outside, "goto @N\n");
 }
@@ -278,7 +295,7 @@ void rules_print_affinity(struct buf *out, const struct rules_options *o,
             if (known)
                 buf_printf(out, "%s saddr @%s ", family, clients[i]);
             else if (i + 1 < g->count)
-                buf_printf(out, "numgen random mod %zu == 0 ", g->count - i);
+                buf_printf(out, "%s mod %zu == 0 ", random_number(o), g->count - i);
             buf_printf(out, "update @%s { %s saddr timeout %ds } meta l4proto %s dnat to %s\n",
                        clients[i], family, g->affinity_seconds, protocol,
                        endpoint_text(&g->endpoints[i], to));

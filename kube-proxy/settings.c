@@ -148,7 +148,7 @@ size_t settings_families(const struct settings *s, int families[2])
 {
     size_t count = 0;
     const int all[] = {AF_INET, AF_INET6};
-    for (size_t i = 0; i < 2 && !s->ipv4_only; i++)
+    for (size_t i = 0; i < 2; i++)
         if (settings_range(s->cluster_cidr, all[i]).prefix ||
             settings_range(s->service_cidr, all[i]).prefix)
             families[count++] = all[i];
@@ -250,6 +250,7 @@ struct rules_options settings_table_options(const struct settings *s, int family
         .service_cidrs = service_ranges_text(services),
         .masquerade_mark = UINT32_C(1) << s->masquerade_bit,
         .masquerade_all = s->masquerade_all,
+        .lacks_numgen = s->missing_options & KERNEL_BIT(KERNEL_NFT_NUMGEN),
         .localhost_node_ports = s->localhost_node_ports && family == AF_INET,
     };
     char *pods = NULL;

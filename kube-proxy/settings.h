@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include "common/base/address.h"
 #include "common/base/error.h"
+#include "common/linux/kernel_options.h"
 #include "kube-proxy/rules_options.h"
 #include "kube-proxy/service_ranges.h"
 
@@ -20,8 +21,8 @@ struct settings {
     const char *bind_address;        /* the node's primary address where its Node tells another */
     const char *backend;             /* --pod-network-backend; NULL is "auto" */
     int64_t masquerade_bit;
+    kernel_option_set missing_options;
     bool masquerade_all;
-    bool ipv4_only; /* in a dual-stack cluster, because the kernel refuses the rules for IPv6 */
     bool localhost_node_ports; /* node ports are also open on 127.0.0.1 */
     bool configure_routes;     /* connecting the nodes' pods is this program's task */
 };

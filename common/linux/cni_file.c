@@ -3,6 +3,7 @@
  * configuration. The plugins are run by the container runtime, not by the kubelet. */
 #include "common/linux/cni_file.h"
 #include "common/base/buf.h"
+#include "common/base/text.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -33,6 +34,33 @@ static bool others_file(const char *dir)
     if (d)
         closedir(d);
     return found;
+}
+
+/* The caller frees the name. */
+static char *first_configuration(const char *conf_dir)
+{
+    char *first = NULL;
+    DIR *dir = opendir(conf_dir);
+    if (!dir)
+        return NULL;
+    for (const struct dirent *e; (e = readdir(dir));) {
+        const char *dot = strrchr(e->d_name, '.');
+        if (dot && one_of(dot, ".conf,.conflist,.json") &&
+            (!first || strcmp(e->d_name, first) < 0)) {
+            free(first);
+            first = mem_strdup(e->d_name);
+        }
+    }
+    closedir(dir);
+    return first;
+}
+
+cJSON *cni_read_active(const char *dir, char **name)
+{
+    *name = first_configuration(dir);
+    cleanup_free char *path = *name ? mem_printf("%s/%s", dir, *name) : NULL;
+    cleanup_buf struct buf text = {0};
+    return path && buf_read_file(&text, path, NULL) ? json_parse(buf_str(&text), text.len, NULL) : NULL;
 }
 
 bool cni_is_ours(const char *dir)

@@ -13,6 +13,9 @@ bool cni_write_file(const char *path, const char *bin_dirs, const char *pod_cidr
 /* The same for 10-skiff.conflist, unless somebody else's configuration is there already. */
 bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs,
                    const char *node_ips, bool *changed, struct error **err);
+/* The configuration that the container runtime uses, which is the first file by name, or NULL. The
+ * caller frees it and the file's name. */
+cJSON *cni_read_active(const char *dir, char **name);
 /* Do pods get their network by the configuration that cni_configure wrote? */
 bool cni_is_ours(const char *dir);
 /* The runtime keeps what plugins answered in files that it does not sync, and never stops a pod

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include "common/base/mem.h"
 #include "common/base/sort.h"
+#include "common/linux/own_addresses.h"
 
 struct rules_file {
     struct timespec changed;
@@ -48,7 +49,7 @@ bool host_port_tables_has_family(const char *rules, int family)
     return strstr(rules, family == AF_INET ? "add rule ip " : "add rule ip6 ") != NULL;
 }
 
-void host_port_tables_print(struct buf *out, const char *rules)
+void host_port_tables_print(struct buf *out, const char *rules, bool has_fib)
 {
     static const int families[] = {AF_INET, AF_INET6};
     for (size_t i = 0; i < ARRAY_LEN(families); i++) {
@@ -57,18 +58,19 @@ void host_port_tables_print(struct buf *out, const char *rules)
         buf_printf(out, "add table %s host-ports\ndelete table %s host-ports\n", f, f);
         if (!host_port_tables_has_family(rules, families[i]))
             continue;
-        buf_printf(out,
-                   "table %s host-ports {\n"
-                   " chain to-pods { }\n"
-                   " chain prerouting { type nat hook prerouting priority -100; fib daddr type "
-                   "local jump to-pods; }\n"
-                   " chain output { type nat hook output priority -100; fib daddr type local jump "
-                   "to-pods; }\n"
-                   " chain postrouting { type nat hook postrouting priority 100;\n"
-                   "  meta mark & " HOST_PORTS_MASQUERADE " == " HOST_PORTS_MASQUERADE
-                   " masquerade\n"
-                   " }\n",
-                   f);
+        cleanup_free char *own = has_fib ? NULL : own_addresses_text(families[i]);
+        cleanup_free char *local =
+            own ? mem_printf("%s daddr { %s }", f, own) : mem_strdup("fib daddr type local");
+        buf_printf(
+            out,
+            "table %s host-ports {\n"
+            " chain to-pods { }\n"
+            " chain prerouting { type nat hook prerouting priority -100; %s jump to-pods; }\n"
+            " chain output { type nat hook output priority -100; %s jump to-pods; }\n"
+            " chain postrouting { type nat hook postrouting priority 100;\n"
+            "  meta mark & " HOST_PORTS_MASQUERADE " == " HOST_PORTS_MASQUERADE " masquerade\n"
+            " }\n",
+            f, local, local);
         /* That the host's loopback addresses lead to pods (route_localnet) must not lead pods to
          * the host's. */
         if (families[i] == AF_INET)

@@ -17,8 +17,9 @@ void host_port_tables_read_rules(const char *dir, struct buf *out);
 /* Is one of the rules for this family, AF_INET or AF_INET6? */
 bool host_port_tables_has_family(const char *rules, int family);
 
-/* Appends the transaction that gives the tables these rules, or removes them if there are none. */
-void host_port_tables_print(struct buf *out, const char *rules);
+/* Appends the transaction that gives the tables these rules, or removes them if there are none.
+ * Without the fib expression, the tables list the node's present addresses. */
+void host_port_tables_print(struct buf *out, const char *rules, bool has_fib);
 
 /* For an input chain, wherever route_localnet is set: other machines and pods must not reach the
  * node's loopback addresses, unless one of the node's own rules sends them there. */

@@ -57,6 +57,8 @@ static int on_link(const struct nlmsghdr *h, void *data)
             out->master = mnl_attr_get_u32(a);
         else if (mnl_attr_get_type(a) == IFLA_MTU)
             out->mtu = mnl_attr_get_u32(a);
+        else if (mnl_attr_get_type(a) == IFLA_GROUP)
+            out->group = mnl_attr_get_u32(a);
         else if (mnl_attr_get_type(a) == IFLA_IFNAME)
             copy_name(a, out->name);
         else if (mnl_attr_get_type(a) == IFLA_IFALIAS)
@@ -185,6 +187,7 @@ bool link_attach(struct netlink *n, const char *name, const struct link *bridge,
     netlink_request_begin(&m, RTM_NEWLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
     mnl_attr_put_strz(m.header, IFLA_IFNAME, name);
     mnl_attr_put_u32(m.header, IFLA_MASTER, bridge->index);
+    mnl_attr_put_u32(m.header, IFLA_GROUP, link_port_group(bridge));
     if (netlink_exchange(n, m.header, NULL, NULL) && start_port(n, name))
         return true;
     error_set_errno(err, errno, "attaching %s to bridge %s", name, bridge->name);
@@ -200,6 +203,7 @@ bool link_make_pair(struct netlink *n, const char *outside, const struct link *b
         netlink_request_begin(&m, RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
     mnl_attr_put_strz(m.header, IFLA_IFNAME, outside);
     mnl_attr_put_u32(m.header, IFLA_MASTER, bridge->index);
+    mnl_attr_put_u32(m.header, IFLA_GROUP, link_port_group(bridge));
     put_mtu(m.header, mtu);
     struct nlattr *kind = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
     mnl_attr_put_strz(m.header, IFLA_INFO_KIND, "veth");

@@ -11,7 +11,7 @@
 typedef uint8_t link_mac[6];
 struct link {
     unsigned index, master; /* 0: none */
-    uint32_t mtu;
+    uint32_t mtu, group;
     bool up;
     bool ethernet; /* it has neighbours, which can be gateways; a point-to-point tunnel has none */
     link_mac mac;
@@ -21,6 +21,11 @@ struct link_list {
     struct link *items;
     size_t count;
 };
+/* The interface group of the ports that link_make_pair and link_attach give this bridge. */
+static inline uint32_t link_port_group(const struct link *bridge)
+{
+    return 0x53000000 | bridge->index;
+}
 /* Lists all interfaces. The caller frees the items. */
 bool link_list_all(struct netlink *n, struct link_list *out, struct error **err);
 /* Returns false if there is no interface with this index. */

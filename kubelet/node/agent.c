@@ -16,6 +16,7 @@
 #include "common/linux/wireguard_key.h"
 #include "common/network/local_pods.h"
 #include "kubelet/csi/csi.h"
+#include "kubelet/node/kernel_check.h"
 #include "kubelet/node/node.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/devices/plugins.h"
@@ -43,6 +44,7 @@ struct node_agent {
     int64_t images_at, lease_due, status_due, runtime_due, reported_at, cni_due;
     char *cni_cidrs; /* what was configured last */
     char *registration_failure; /* what was logged last */
+    struct kernel_check kernel;
     int lease_failures;
     bool started_told;
     int told_ready; /* what the last event said: -1 none, 0, 1 */
@@ -177,6 +179,8 @@ static bool ask_runtime(struct node_agent *a)
         runtime = mem_strdup(error_message(failure));
         network = NULL;
     }
+    if (!network)
+        network = mem_strdup(kernel_check_run(&a->kernel, a->config.cni_conf_dir, a->cni_cidrs && strchr(a->cni_cidrs, ':')));
     pthread_mutex_lock(&k->runtime_lock);
     bool network_came = k->network_not_ready && !network;
     bool changed = replace(&k->runtime_not_ready, runtime);

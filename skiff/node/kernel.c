@@ -1,27 +1,45 @@
 #include "skiff/node/kernel.h"
 #include <errno.h>
-#include <linux/rtnetlink.h>
-#include <pthread.h>
-#include <sched.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/utsname.h>
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/base/process.h"
-#include "common/linux/netlink.h"
 
 #define IPV6_SETTINGS "/proc/sys/net/ipv6/conf"
 
-bool kernel_has_module(const char *name)
+static unsigned uses_of(const struct machine *machine)
 {
-    struct utsname system = {0};
-    uname(&system);
-    cleanup_free char *loaded = mem_printf("/sys/module/%s", name);
-    cleanup_free char *list = mem_printf("/lib/modules/%s/modules.dep", system.release);
-    return file_exists(loaded) || !file_exists(list) || !process_is_installed("modprobe") ||
-           process_run(ARGV("modprobe", "--dry-run", name), -1, NULL, NULL);
+    const char *backend = settings_text(machine->settings, "networking.backend");
+    bool has_pod_network = machine_runs_pods(machine) && !same_text(backend, "none");
+    unsigned uses = machine_runs_store(machine) ? KERNEL_FOR_STORE : 0;
+    if (machine_runs_pods(machine))
+        uses |= KERNEL_FOR_CONTAINERS;
+    if (machine_runs_proxy(machine) || has_pod_network)
+        uses |= KERNEL_FOR_SERVICES;
+    if ((uses & KERNEL_FOR_SERVICES) &&
+        strchr(settings_text(machine->settings, "networking.serviceSubnet"), ':'))
+        uses |= KERNEL_FOR_IPV6_SERVICES;
+    return has_pod_network ? uses | KERNEL_FOR_POD_NETWORK | kernel_use_of_backend(backend) : uses;
+}
+
+unsigned kernel_use_of_backend(const char *backend)
+{
+    if (one_of(backend, "auto,vxlan"))
+        return KERNEL_FOR_VXLAN;
+    return same_text(backend, "wireguard") ? KERNEL_FOR_WIREGUARD : 0;
+}
+
+kernel_option_set kernel_find_missing(const struct machine *machine)
+{
+    kernel_option_set missing = kernel_options_missing(uses_of(machine));
+    /* br_netfilter needs no replacement if kernel_prepare can load it. */
+    if ((missing & KERNEL_BIT(KERNEL_NF_TABLES_BRIDGE)) &&
+        process_run(ARGV("modprobe", "--dry-run", "br_netfilter"), -1, NULL, NULL))
+        missing &= ~KERNEL_BIT(KERNEL_NF_TABLES_BRIDGE);
+    return missing;
 }
 
 bool kernel_has_cgroup_controller(const char *name)
@@ -37,13 +55,6 @@ bool kernel_has_cgroup_controller(const char *name)
         if (strcmp(word, name) == 0)
             return true;
     return false;
-}
-
-bool kernel_lacks_ipv6_fib(void)
-{
-    static const char table[] = "skiff-trial { chain c { fib daddr type local; }; }";
-    return !process_run(ARGV("nft", "--check", "table", "ip6", table), -1, NULL, NULL) &&
-           process_run(ARGV("nft", "--check", "table", "ip", table), -1, NULL, NULL);
 }
 
 static bool has_value(const char *path, char value)
@@ -89,32 +100,4 @@ bool kernel_prepare(const struct machine *machine, struct error **err)
     return set_value("/proc/sys/net/ipv4/ip_forward", '1', err) &&
            (!strchr(settings_text(machine->settings, "networking.podSubnet"), ':') ||
             forward_ipv6(err));
-}
-
-static bool refuses_link_type(const char *type)
-{
-    cleanup_netlink struct netlink netlink = {0};
-    if (unshare(CLONE_NEWNET) != 0 || !netlink_open(&netlink, NETLINK_ROUTE, NULL))
-        return false;
-    struct netlink_request request;
-    netlink_request_begin(&request, RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE,
-                          sizeof(struct ifinfomsg));
-    struct nlattr *info = mnl_attr_nest_start(request.header, IFLA_LINKINFO);
-    mnl_attr_put_strz(request.header, IFLA_INFO_KIND, type);
-    mnl_attr_nest_end(request.header, info);
-    return !netlink_exchange(&netlink, request.header, NULL, NULL) && errno == EOPNOTSUPP;
-}
-
-/* The namespace belongs to this thread, and ends with it. */
-static void *try_link_type(void *type)
-{
-    return refuses_link_type(type) ? NULL : type;
-}
-
-bool kernel_has_link_type(const char *type)
-{
-    pthread_t thread;
-    void *result = NULL;
-    return pthread_create(&thread, NULL, try_link_type, (void *)type) != 0 ||
-           pthread_join(thread, &result) != 0 || result;
 }

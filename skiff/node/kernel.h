@@ -1,15 +1,15 @@
 /* What a node needs of the kernel. */
 #pragma once
+#include "common/linux/kernel_options.h"
 #include "skiff/machine/machine.h"
 
-/* Whether a module is loaded, is built in, or can be loaded. If the machine has no list of its
- * kernel's modules, as in a container, this cannot be known and the answer is true. */
-bool kernel_has_module(const char *name);
+#define KERNEL_REMEDY                                                                              \
+    "Load the module with modprobe, outside any container. If it is not found, install the kernel's extra modules (on Ubuntu, linux-modules-extra-$(uname -r)), reboot if the kernel was just upgraded, or use another kernel."
+
+/* The options that this machine's settings use and its kernel lacks. */
+kernel_option_set kernel_find_missing(const struct machine *machine);
+/* The enum kernel_use of a networking.backend's tunnel, or 0. */
+unsigned kernel_use_of_backend(const char *backend);
 bool kernel_has_cgroup_controller(const char *name);
-/* Whether nftables has the fib expression for IPv4 but not for IPv6, as in some WSL2 kernels. */
-bool kernel_lacks_ipv6_fib(void);
 /* Loads modules and turns forwarding on. Runs at each start, so nothing is left in /etc. */
 bool kernel_prepare(const struct machine *machine, struct error **err);
-/* Creates such a link in a network namespace of its own. False only if the kernel lacks the type.
- */
-bool kernel_has_link_type(const char *type);

@@ -27,7 +27,7 @@ struct findings {
 __attribute__((format(printf, 3, 4))) static void report(struct findings *findings,
                                                          const char *check, const char *format, ...)
 {
-    char message[1024];
+    char message[2048];
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(message, sizeof message, format, arguments);
@@ -165,37 +165,15 @@ static void check_cgroups(struct findings *findings)
                "line, or use a kernel with CONFIG_CGROUP_SCHED.");
 }
 
-static void check_modules(struct findings *findings)
+static void check_kernel_options(struct findings *findings)
 {
-    const char *backend = settings_text(findings->machine->settings, "networking.backend");
-    const char *modules[] = {"overlay",
-                             "bridge",
-                             "br_netfilter",
-                             "veth",
-                             "nf_tables",
-                             "nf_nat",
-                             strcmp(backend, "auto") == 0 ? "vxlan" : backend};
-    for (size_t i = 0; i < ARRAY_LEN(modules); i++)
-        if (!one_of(modules[i], "direct,none") && !kernel_has_module(modules[i]))
-            report(
-                findings, "Modules",
-                "The kernel module %s is missing. Install the kernel's extra modules (on Ubuntu, "
-                "linux-modules-extra-$(uname -r)), or reboot if the kernel was just upgraded.",
-                modules[i]);
-}
-
-static void check_ipv6(struct findings *findings)
-{
-    const char *ranges = settings_text(findings->machine->settings, "networking.serviceSubnet");
-    if (!strchr(ranges, ':') || !kernel_lacks_ipv6_fib())
-        return;
-    if (ranges[strcspn(ranges, ":.")] == ':')
-        report(
-            findings, "IPv6",
-            "The kernel lacks nft_fib_ipv6, which IPv6 Services need. Use IPv4 ranges, or another kernel.");
-    else
-        console_warn(
-            "[IPv6] The kernel lacks nft_fib_ipv6. On this machine, Services and routes work with IPv4 only, and a hostPort needs an IPv4 hostIP.");
+    kernel_option_set missing = kernel_find_missing(findings->machine);
+    cleanup_free char *required = kernel_options_describe(missing, KERNEL_REQUIRED);
+    cleanup_free char *limits = kernel_options_describe(missing, KERNEL_LIMITS);
+    if (required)
+        report(findings, "Modules", "%s " KERNEL_REMEDY, required);
+    if (limits)
+        console_warn("[Modules] %s", limits);
 }
 
 static void check_runtime(struct findings *findings)
@@ -254,13 +232,12 @@ bool preflight_run(const struct machine *machine, struct error **err)
     check_programs(&findings);
     check_clock();
     check_disk(&findings);
-    check_ipv6(&findings);
+    check_kernel_options(&findings);
     if (machine_is_control_plane(machine))
         check_external_store(&findings);
     if (machine_runs_pods(machine)) {
         check_containerd_root(&findings);
         check_cgroups(&findings);
-        check_modules(&findings);
         check_runtime(&findings);
     }
     if (!machine_is_set_up()) {

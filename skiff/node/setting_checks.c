@@ -63,7 +63,8 @@ static bool check_behind_nat(const struct machine *machine, const char *value, s
 static bool check_backend(const struct machine *machine, const char *value, struct error **err)
 {
     return !machine_runs_proxy(machine) || !one_of(value, "vxlan,wireguard") ||
-           kernel_has_link_type(value) || REFUSE(err, "the kernel module %s is missing", value);
+           !kernel_options_missing(kernel_use_of_backend(value)) ||
+           REFUSE(err, "the kernel module %s is missing", value);
 }
 
 static bool check_balancer_ranges(const struct machine *machine, const char *value,

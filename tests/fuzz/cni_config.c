@@ -20,6 +20,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         ips[i] = c.ranges[i].network;
     cleanup_buf struct buf rules = {0}, tables = {0};
     ports_print_rules(&rules, &c, ips);
-    host_port_tables_print(&tables, buf_str(&rules));
+    host_port_tables_print(&tables, buf_str(&rules), true);
     return 0;
 }

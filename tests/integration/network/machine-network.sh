@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Machines with a network of their own: firewalls that end in REJECT, a name server on the loopback interface, a changing resolv.conf,
-# a path that loses large packets, and a kernel without nft_fib_ipv6.
+# and a path that loses large packets.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
@@ -72,14 +72,4 @@ set_resolver '# offline'
 comes_to "without a name server, they do not exist" NXDOMAIN look_up client
 set_resolver 'nameserver 192.0.2.1'
 comes_to "until there is one again" 203.0.113.1 look_up client
-
-echo "-- no nft_fib_ipv6"
-cc -D_GNU_SOURCE -shared -fPIC -o "$MACHINES/two/usr/lib/without_fib_ipv6.so" $HERE/without_fib_ipv6.c
-echo /usr/lib/without_fib_ipv6.so >"$MACHINES/two/etc/ld.so.preload"
-on two ip address add 2001:db8::20/64 dev eth0 nodad
-check_fails "an IPv6 cluster is refused" '\[IPv6\] .*nft_fib_ipv6' \
-    on two skiff init --address 2001:db8::20 --pod-network-cidr fd00:1::/56,10.244.0.0/16 --service-cidr fd00:2::/112,10.96.0.0/16
-check_output "a dual-stack cluster draws a warning" 'warning: \[IPv6\] .*nft_fib_ipv6' \
-    on two skiff init --disable ingress --pod-network-cidr 10.244.0.0/16,fd00:1::/56 --service-cidr 10.96.0.0/16,fd00:2::/112 "$TIMEOUT"
-comes_to "and works with IPv4" '^ok +pod paths .*the API, DNS' on two skiff status
 finish

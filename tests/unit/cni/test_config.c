@@ -125,9 +125,9 @@ START_TEST(ports)
         "add rule ip host-ports to-pods ip daddr 127.0.0.1 tcp dport 1 dnat to 10.9.1.2:2\n"));
     ck_assert_ptr_null(
         strstr(buf_str(&rules), "[fd00:9::2]:2\n")); /* hostIP is of the other family */
-    host_port_tables_print(&tables, buf_str(&rules));
+    host_port_tables_print(&tables, buf_str(&rules), true);
     ck_assert_ptr_nonnull(strstr(buf_str(&tables), "table ip6 host-ports {"));
-    host_port_tables_print(&none, "");
+    host_port_tables_print(&none, "", true);
     ck_assert_str_eq(buf_str(&none), "add table ip host-ports\ndelete table ip host-ports\nadd "
                                      "table ip6 host-ports\ndelete table ip6 host-ports\n");
 }

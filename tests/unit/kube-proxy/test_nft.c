@@ -1,5 +1,6 @@
 /* Connections to Services, as the kernel carries them. */
 #include <fcntl.h>
+#include "common/linux/own_addresses.h"
 #include "kube-proxy/conntrack.h"
 #include "kube-proxy/table_query.h"
 #include "tests/unit/kube-proxy/in_kernel.h"
@@ -330,6 +331,27 @@ START_TEST(services_of_ipv6)
 }
 END_TEST
 
+/* As for a kernel without numgen and fib. */
+static void setup_small_kernel(void)
+{
+    struct rules_options small = options;
+    setup();
+    cleanup_free char *addresses = own_addresses_text(AF_INET);
+    small.lacks_numgen = true;
+    small.own_addresses = addresses;
+    ck_assert(rules_configure(rules, &small));
+    rewrite();
+}
+
+/* There, a netlink socket's buffer is too small for a large table. */
+static void setup_user_namespace(void)
+{
+    ck_assert_msg(unshare(CLONE_NEWUSER) == 0, "unshare: %s", strerror(errno));
+    cleanup_close int map = open("/proc/self/uid_map", O_WRONLY);
+    ck_assert_int_eq(write(map, "0 0 1", 5), 5);
+    setup();
+}
+
 int main(void)
 {
     if (geteuid() != 0) {
@@ -351,6 +373,20 @@ int main(void)
     tcase_add_test(t, sctp_is_translated);
     tcase_add_test(t, thousands_of_services);
     tcase_add_test(t, services_of_ipv6);
+    suite_add_tcase(s, t);
+    t = tcase_create("small kernel");
+    tcase_add_checked_fixture(t, setup_small_kernel, teardown);
+    tcase_set_timeout(t, 60);
+    tcase_add_test(t, connections_are_spread);
+    tcase_add_test(t, endpoints_with_ports_of_their_own);
+    tcase_add_test(t, sources_seen_by_endpoints);
+    tcase_add_test(t, refused_at_once);
+    tcase_add_test(t, clients_stay_with_their_endpoint);
+    suite_add_tcase(s, t);
+    t = tcase_create("user namespace");
+    tcase_add_checked_fixture(t, setup_user_namespace, teardown);
+    tcase_set_timeout(t, 120);
+    tcase_add_test(t, thousands_of_services);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

@@ -1,0 +1,6 @@
+/* Finds out at the start what the kernel can do. */
+#pragma once
+#include "kube-proxy/settings.h"
+
+/* Sets the settings' missing_options and logs their consequences. Fails if one is required. */
+bool kernel_support_probe(struct settings *settings, struct error **err);
