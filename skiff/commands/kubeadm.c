@@ -18,6 +18,7 @@
 #include "skiff/kubeadm/translate.h"
 #include "skiff/machine/kind_node.h"
 #include "skiff/node/containerd.h"
+#include "skiff/node/kernel.h"
 #include "skiff/node/runtime.h"
 #include "skiff/node/validation.h"
 #include "skiff/prepared/image.h"
@@ -42,12 +43,23 @@ static cJSON *read_documents(const char *path, struct error **err)
     return NULL;
 }
 
+/* As in kubeadm, the flag replaces the field. kind uses the flag up to its release 0.23. */
+static void set_skipped_phases(cJSON *documents, const char *phases)
+{
+    cJSON *document;
+    cJSON_ArrayForEach (document, documents)
+        if (phases &&
+            one_of(json_str_or(document, "kind", ""), "InitConfiguration,JoinConfiguration"))
+            json_set(document, "skipPhases", json_split_commas(phases));
+}
+
 static cJSON *read_plan(const struct invocation *invocation, enum kubeadm_purpose purpose,
                         struct error **err)
 {
     const char *path = invocation_option(invocation, "config");
     path = path ? path : "/kind/kubeadm.conf";
     cleanup_json cJSON *documents = read_documents(path, err);
+    set_skipped_phases(documents, invocation_option(invocation, "skip-phases"));
     cJSON *plan = documents ? kubeadm_translate(documents, purpose, err) : NULL;
     if (!plan)
         error_wrap(err, "%s", path);
@@ -62,9 +74,22 @@ static bool check_proxy_config(cJSON *plan, struct error **err)
             validation_check_proxy_config(PROXY_CONFIG, json_ensure_array(plan, "ignored"), err));
 }
 
+/* kind skips the preflight checks and hides warnings, but shows the output of a failure. */
+static bool check_kernel(const cJSON *plan, struct error **err)
+{
+    cleanup_free char *problem =
+        json_get(plan, "proxy")
+            ? kernel_options_describe(kernel_options_missing(KERNEL_FOR_SERVICES), KERNEL_REQUIRED)
+            : NULL;
+    if (problem)
+        error_setf(err, "%s " KERNEL_REMEDY, problem);
+    return !problem;
+}
+
 static bool prepare_node(cJSON *plan, const cJSON *shared_kubelet, struct error **err)
 {
-    if (!kubeadm_write_node_files(plan, shared_kubelet, err) || !check_proxy_config(plan, err))
+    if (!check_kernel(plan, err) || !kubeadm_write_node_files(plan, shared_kubelet, err) ||
+        !check_proxy_config(plan, err))
         return false;
     const cJSON *message;
     cJSON_ArrayForEach (message, json_get(plan, "ignored"))
@@ -200,6 +225,7 @@ const struct command command_kubeadm = {
     .options =
         (const struct command_option[]){
             {"config", "FILE", "kubeadm's configuration (default /kind/kubeadm.conf)", NULL},
+            {"skip-phases", "LIST", "Of preflight, addon/coredns and addon/kube-proxy", NULL},
             {"skip-token-print", NULL, "Accepted for kind; no token is ever printed", NULL},
             {"v", "LEVEL", "Accepted for kind; the output is always the same", NULL},
             {0}},
