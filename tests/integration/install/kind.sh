@@ -2,7 +2,7 @@
 # tests/integration/install/kind.sh [STEP...]: the node image under unmodified kind and Docker. `make test-kind` runs all steps, with two releases of kind.
 #   STEP       of: tutorial objects settings fields docker cni compose restart prepared prepared-docker set-ups; by default the first
 #   ONLY=REGEX chooses among the set-ups in tests/kind/set-ups/table.txt
-#   KIND=sid   the kind of Debian unstable instead of Debian 13's
+#   KIND=sid   the kind of Debian unstable instead of Debian 13's; KIND=0.23.0 takes that release from conda-forge
 #   DEBUG=1    keeps a cluster that fails, and opens a shell at the end
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
