@@ -22,7 +22,9 @@ on_node() { on laptop "${container:+docker exec -i $container} ${*@Q}"; }
 init() { on laptop "skiff init --config /tmp/skiff.yaml --disable ingress $DUAL_STACK"; }
 
 # The kernel's own calls of modprobe fail too.
-remove_modules() { on laptop "for name in $*; do file=\$(modinfo -n \$name) && modprobe -r \$name && mv \$file \$file.removed || exit; done"; }
+remove_modules() {
+    on laptop "set -e; for name in $*; do test ! -e /sys/module/\$name || rmmod \$name; mv \$(modinfo -n \$name){,.removed}; done"
+}
 restore_modules() { on laptop "for name in $*; do file=\$(find /lib/modules -name \"\$name.ko*.removed\") && mv \$file \${file%.removed}; done"; }
 
 step_boot() {
