@@ -115,6 +115,8 @@ static const char *const always[] = {
     "true",
     "failSwapOn",
     "false",
+    "featureGates.KubeletInUserNamespace",
+    "true",
     NULL,
 };
 

@@ -10,6 +10,7 @@
 #include "common/api/quota.h"
 #include "common/base/timefmt.h"
 #include "kubelet/cgroup/slices.h"
+#include "common/linux/id_map.h"
 #include "common/linux/remove_tree.h"
 #include "kubelet/spec/spec.h"
 #include "kubelet/metrics.h"
@@ -71,7 +72,7 @@ int oom_lowest_allowed(void)
         if (sscanf(line, "CapEff: %llx", &effective) == 1)
             break;
     enum { CAP_SYS_RESOURCE_BIT = 24 };
-    if (effective >> CAP_SYS_RESOURCE_BIT & 1)
+    if ((effective >> CAP_SYS_RESOURCE_BIT & 1) && !id_map_is_partial())
         return -1000;
     cleanup_fclose FILE *own = fopen("/proc/self/oom_score_adj", "re");
     int score = 0;

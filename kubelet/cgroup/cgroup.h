@@ -13,8 +13,8 @@ int64_t cpu_weight(int64_t shares);                  /* v2: 1..10000 */
 /* As Kubernetes gives them by QoS class, raised to `lowest` (what this process may set). */
 int oom_score(const char *qos, int64_t memory_request, int64_t node_memory, bool critical,
               int lowest);
-/* -1000 with CAP_SYS_RESOURCE, else this process' own score: it may raise scores, never lower them.
- */
+/* -1000 with CAP_SYS_RESOURCE outside a user namespace, else this process' own score: it may raise
+ * scores, never lower them. */
 int oom_lowest_allowed(void);
 
 struct cgroup_limits {

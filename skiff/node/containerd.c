@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/linux/id_map.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
 #include "skiff/base/toml_tree.h"
@@ -117,7 +118,8 @@ static char *format_config(const struct machine *machine, const struct findings 
     buf_adds(&out, "[debug]\nlevel = \"warn\"\n[" CRI "]\n");
     toml_add_string(&out, "sandbox_image", PAUSE_IMAGE);
     toml_add_bool(&out, "disable_apparmor", runtime_apparmor_support() != APPARMOR_WORKS);
-    toml_add_bool(&out, "restrict_oom_score_adj", prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE) != 1);
+    toml_add_bool(&out, "restrict_oom_score_adj",
+                  id_map_is_partial() || prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE) != 1);
     /* There `skiff reset` can tell the pods' network namespaces from those of other runtimes. */
     toml_add_bool(&out, "netns_mounts_under_state_dir",
                   text_after(settings_text(settings, "containerd.state"), RUN_DIR "/") != NULL);

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include "common/base/mem.h"
 #include "common/json/json.h"
+#include "common/linux/id_map.h"
 #include "common/linux/remove_tree.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
@@ -127,7 +128,10 @@ static bool create_layers(void)
  * but lack the whiteouts or extended attributes that these changes need. */
 static const char *exercise_overlay(void)
 {
-    if (mount("overlay", "merged", "overlay", 0, "lowerdir=lower,upperdir=upper,workdir=work") != 0)
+    /* A user namespace may not set trusted.* attributes. containerd adds the same option. */
+    cleanup_free char *options = mem_printf("lowerdir=lower,upperdir=upper,workdir=work%s",
+                                            id_map_is_partial() ? ",userxattr" : "");
+    if (mount("overlay", "merged", "overlay", 0, options) != 0)
         return "mount an overlay";
     if (rename("merged/file", "merged/renamed") != 0)
         return "rename a file of an overlay";
