@@ -230,6 +230,14 @@ void usage_of_pids(int64_t *running, int64_t *max)
     if (buf_read_file(&load, "/proc/loadavg", NULL) &&
         sscanf(buf_str(&load), "%*s %*s %*s %*d/%lld", &tasks) == 1)
         *running = tasks;
+    /* A node in a container may reach the container's limit first. */
+    uint64_t limit, current;
+    if (read_number("/sys/fs/cgroup", "pids.max", &limit) &&
+        read_number("/sys/fs/cgroup", "pids.current", &current) &&
+        (int64_t)limit - (int64_t)current < *max - *running) {
+        *max = (int64_t)limit;
+        *running = (int64_t)current;
+    }
 }
 
 /* --- file systems --- */

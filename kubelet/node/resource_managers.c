@@ -5,6 +5,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/linux/id_map.h"
 #include "kubelet/devices/allocations.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/shared_cpus.h"
@@ -100,6 +101,17 @@ static void apply_swap_behavior(struct kubelet *k, const char *behavior)
         k->translate.swap = (int64_t)machine.totalswap * machine.mem_unit;
 }
 
+/* By default, systemd does not delegate this controller to users. */
+static bool require_cpuset(struct error **err)
+{
+    if (!id_map_is_partial() || access("/sys/fs/cgroup/cpuset.cpus.effective", F_OK) == 0 ||
+        access("/sys/fs/cgroup/cpuset", F_OK) == 0)
+        return true;
+    error_setf(err, "the static CPU policy needs the cpuset cgroup controller; on the computer, "
+                    "add cpuset to Delegate= with `sudo systemctl edit user@.service`, and reboot");
+    return false;
+}
+
 bool resource_managers_start(struct kubelet *k, const struct resource_manager_flags *flags,
                              const struct node_facts *facts, struct error **err)
 {
@@ -111,7 +123,7 @@ bool resource_managers_start(struct kubelet *k, const struct resource_manager_fl
                                     .changed = on_allocations_changed,
                                     .userdata = k};
     if (is_set(flags->cpu_policy) && !strcmp(flags->cpu_policy, "static")) {
-        if (!reserve_cpus(flags, facts, &topology, &o.reserved_cpus, err))
+        if (!require_cpuset(err) || !reserve_cpus(flags, facts, &topology, &o.reserved_cpus, err))
             return false;
         o.topology = &topology;
     }

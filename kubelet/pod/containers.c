@@ -450,6 +450,11 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
         cgroup_limits_widen(&p->limits, &limits); /* first for what grows */
     else
         p->limits = limits;
+    if (!user_namespace_check_ids(json_get(o->json, "spec"), &failure)) {
+        kubelet_event(k, o->json, NULL, "Warning", "FailedCreatePodSandBox", "Failed to create pod sandbox: %s", error_message(failure));
+        retry_later(p);
+        return;
+    }
     if (!cgroups_ensure_pod(k->cgroups, cgroup, &p->limits, &failure)) {
         kubelet_event(k, o->json, NULL, "Warning", "FailedCreatePodContainer",
                       "unable to ensure pod container exists: %s", error_message(failure));

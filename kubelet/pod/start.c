@@ -11,6 +11,7 @@
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/runtime_handler.h"
+#include "kubelet/pod/user_namespace.h"
 #include "kubelet/dra/claims.h"
 #include "kubelet/dra/cdi.h"
 #include "kubelet/devices/allocations.h"
@@ -405,7 +406,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
         error_setf(&failure, "unable to find target container %s", target_name);
     if (failure || !pod_user_namespace(p, o->json, &in.users, &failure) || !service_env(p, o->json, &services, &failure) ||
         !env_build(&downward, spec, k->objects, &services, &env, &failure) ||
-        !check_run_as_non_root(p, o->json, spec, image, &failure) ||
+        !check_run_as_non_root(p, o->json, spec, image, &failure) || !user_namespace_check_ids(spec, &failure) ||
         !all_mounts(p, o->json, spec, &env, ips, restart_count, &mounts, &failure) ||
         !allocations_inject(k->allocations, grants, &env, &mounts, cdi, annotations, &failure) ||
         !claimed_devices(p, s->name, &env, &mounts, cdi, &failure) ||

@@ -15,3 +15,7 @@ struct user_namespace_options {
  * directory is removed. Any thread may call this. */
 bool user_namespace_ensure(const struct user_namespace_options *options, const char *pod_uid,
                            struct id_range *range, struct error **err);
+
+/* Fails if the securityContext of a pod's spec or of a container names an ID that the node's own
+ * user namespace lacks. The kernel would only say "Invalid argument". */
+bool user_namespace_check_ids(const cJSON *owner, struct error **err);
