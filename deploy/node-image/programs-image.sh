@@ -12,7 +12,8 @@ add_programs_image() {
     chmod 1777 "$rootfs/tmp"
     ln -s /node/usr/{bin,sbin,lib,lib64,share} "$rootfs/usr"
     ln -s usr/{bin,sbin,lib,lib64} "$rootfs"
-    cp -a "$1"/etc/{alternatives,group,nsswitch.conf,passwd,protocols} "$rootfs/etc"
+    # Without host.conf, only the first line for a name in /etc/hosts counts, which under Podman has the IPv6 address.
+    cp -a "$1"/etc/{alternatives,group,host.conf,nsswitch.conf,passwd,protocols} "$rootfs/etc"
     for name in "${POD_PROGRAMS[@]}"; do
         ln -s "/usr/lib/skiff/bin/${name#*:}" "$rootfs/usr/local/bin/${name%:*}"
     done
