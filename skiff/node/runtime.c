@@ -3,9 +3,15 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
+#include "skiff/node/handlers.h"
 #include "skiff/node/trial.h"
+
+#define STACKING_WARNING                                                                           \
+    "With crun and containerd's standard shim, AppArmor denies signals inside containers that "    \
+    "set allowPrivilegeEscalation: false. Leave containerd.shim empty, or use runc."
 
 int runtime_version_of(const char *program)
 {
@@ -26,6 +32,16 @@ struct candidates {
     size_t count;
 };
 
+/* AppArmor 4 has a profile for /usr/bin/crun. Under no_new_privs, crun stacks it with the
+ * container's, whose rules for peers then match nothing. Skiff's shim does not run that path. */
+static bool crun_stacks_profiles(const struct machine *machine)
+{
+    if (!same_text(settings_text(machine->settings, "containerd.shim"), STANDARD_SHIM))
+        return false;
+    cleanup_free char *loaded = file_text("/sys/kernel/security/apparmor/profiles");
+    return loaded && (text_after(loaded, "crun (") || strstr(loaded, "\ncrun ("));
+}
+
 /* crun starts a container in a fraction of runc's time, but it does not fully support cgroups of
  * both versions side by side. */
 static struct candidates list_candidates(const struct machine *machine)
@@ -37,7 +53,7 @@ static struct candidates list_candidates(const struct machine *machine)
         return (struct candidates){{"crun"}, 1};
     if (!process_is_installed("crun"))
         return (struct candidates){{"runc"}, 1};
-    if (file_exists("/sys/fs/cgroup/unified/cgroup.procs"))
+    if (file_exists("/sys/fs/cgroup/unified/cgroup.procs") || crun_stacks_profiles(machine))
         return (struct candidates){{"runc", "crun"}, 2};
     return (struct candidates){{"crun", "runc"}, 2};
 }
@@ -59,6 +75,8 @@ bool runtime_check(const struct machine *machine, struct error **err)
 {
     struct candidates list = list_candidates(machine);
     cleanup_buf struct buf failures = {0};
+    if (same_text(list.names[0], "crun") && crun_stacks_profiles(machine))
+        console_warn("[AppArmor] " STACKING_WARNING);
     /* Another runtime, such as one that starts virtual machines, may refuse the trial's bundle. */
     if (!one_of(list.names[0], "crun,runc") || first_that_works(machine, &list, &failures))
         return true;
@@ -76,6 +94,8 @@ const char *runtime_choose(const struct machine *machine)
     const char *chosen = working ? working : "runc";
     if (failures.len)
         log_warn("An OCI runtime does not work", "err", failures.data, "using", chosen);
+    if (same_text(chosen, "crun") && crun_stacks_profiles(machine))
+        log_warn(STACKING_WARNING);
     return chosen;
 }
 
