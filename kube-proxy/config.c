@@ -38,6 +38,8 @@ static const char *const always[] = {
     "false",
     "enableProfiling",
     "false",
+    "featureGates.KubeletInUserNamespace",
+    "true",
     "ipvs.strictARP",
     "false",
     "winkernel.enableDSR",

@@ -88,6 +88,7 @@ static void take_arguments(cJSON *from, const char *field, cJSON *arguments, cJS
         const char *text = cJSON_IsString(value) ? value->valuestring : printed;
         cleanup_free char *path = mem_printf("%s.%s", field, name);
         if (same_text(name, "enable-hostpath-provisioner") ||
+            (same_text(name, "feature-gates") && same_text(text, "KubeletInUserNamespace=true")) ||
             (!*text && one_of(name, "runtime-config,node-labels")))
             continue;
         cleanup_free char *completed =
