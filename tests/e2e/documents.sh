@@ -71,6 +71,7 @@ other_pages=(docs/first-application.md docs/sandbox.md
     docs/maintenance.md           # tests/chaos/machines/maintenance.sh
     docs/kind.md                  # tests/integration/install/kind.sh
     docs/kind-reference.md        # tests/integration/install/kind.sh
+    docs/podman.md                # tests/vm/rootless.sh
     docs/crictl.md                # tests/e2e/crictl.sh
     docs/sizing.md                # has settings for real machines
     docs/{labels,releases}.md     # tests/lint/labels.py and tests/release/run

@@ -44,11 +44,11 @@ switch_on() {
         -device "virtio-net-pci,netdev=net,romfile=,mac=52:54:00:5a:00:$(printf %02x "${address##*.}")" -daemonize
 }
 
-# on NAME COMMAND...: the machine's shell reads the command.
+# on NAME COMMAND...: the machine's shell reads the command. VM_USER logs in instead of root.
 on() {
     ssh -F /dev/null -i "$image/key" -o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR \
         -o KexAlgorithms=curve25519-sha256 -o ConnectTimeout=30 -o ServerAliveInterval=20 \
-        -o ControlMaster=auto -o ControlPath="build/cluster/machines/$1.ssh" -o ControlPersist=600 "root@${ADDRESS[$1]}" "${@:2}"
+        -o ControlMaster=auto -o ControlPath="build/cluster/machines/${VM_USER:+$VM_USER@}$1.ssh" -o ControlPersist=600 "${VM_USER:-root}@${ADDRESS[$1]}" "${@:2}"
 }
 copy_to() { on "$1" "cat >$3" <"$2"; } # name, file, path there
 has_booted() { on "$1" systemctl is-system-running --wait; }
