@@ -53,6 +53,7 @@ step_podman() { engine=podman owner=ada; }
 step_root_podman() { engine=podman owner=root; }
 step_docker() {
     engine=docker owner=ada
+    on laptop ln -sf /usr/bin/docker /usr/share/docker.io/contrib/ # where the script looks for it
     check_output "Docker runs rootless" name=rootless as_owner 'PATH=$PATH:/usr/sbin:/usr/share/docker.io/contrib dockerd-rootless-setuptool.sh install --force &&
         docker info --format {{.SecurityOptions}}'
 }
@@ -77,7 +78,7 @@ create_with_kind() { # image, further nodes
         nodes: [{role: control-plane, extraPortMappings: [$mappings]}, ${2:-}]}"
     check "kind creates a cluster" as_owner "kind create cluster --image $1 --config kind.yaml --retain -v 3" || return
     check_lacks "none of its settings is reported as ignored" 'has no effect' echo "$LAST_OUTPUT"
-    use_kubeconfig 'kind get kubeconfig'
+    use_kubeconfig 'kind get kubeconfig 2>/dev/null'
     check "its nodes are ready" k wait --for=condition=Ready --timeout=30s nodes --all
 }
 
@@ -134,6 +135,7 @@ step_restart() { check_restart; }
 
 step_copy() {
     k exec web -- sh -c 'echo saved >/data/note'
+    [[ $node == skiff ]] || in_node 'sed -i /restrict_oom/s/true/false/ /etc/containerd/config.toml' # as under an engine that runs as root
     check "the cluster is saved as an image" in_node "skiff backup --image skiff.local/shop | $engine load" || return
     if [[ $node == skiff ]]; then create_alone skiff.local/shop; else create_with_kind skiff.local/shop; fi || return
     comes_to "the copy serves" '^hello$' from_client web
@@ -150,7 +152,7 @@ step_refusals() {
     local start="run --rm --timeout $((10 * PATIENCE)) --privileged"
     remove_cluster
     check_fails "a low limit of processes is refused" 'Use --pids-limit=-1' as_owner "podman $start --pids-limit 100 $NODE_IMAGE init"
-    check_fails "and an engine outside the user's systemd" 'Install dbus-user-session' as_owner "podman --cgroup-manager=cgroupfs $start $NODE_IMAGE init"
+    check_fails "and an engine without the user's bus" 'Install dbus-user-session' as_owner "DBUS_SESSION_BUS_ADDRESS=unix:path=/missing podman --cgroup-manager=cgroupfs $start $NODE_IMAGE init"
     delegate 'memory pids' # as systemd did before version 252
     check_fails "and a missing controller" 'not delegated to your user: cpu\.' as_owner "podman $start $NODE_IMAGE init"
     delegate 'cpu memory pids'
