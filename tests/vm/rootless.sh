@@ -63,7 +63,7 @@ step_load() {
     check "$engine loads the archive, with both names" as_owner "$engine load -qi /srv/node.tar && $engine image inspect $NODE_IMAGE skiff/node"
 }
 
-remove_cluster() { as_owner "$engine ps -aq | xargs -r $engine rm --force --volumes; $engine volume prune --force" &>/dev/null; }
+remove_cluster() { as_owner "$engine ps -aq | xargs -r $engine rm --force --volumes; $engine volume ls -q | xargs -r $engine volume rm" &>/dev/null; }
 step_unload() { remove_cluster && as_owner "$engine system prune --all --force" >/dev/null; }
 
 # kubectl is faster outside the machine, and reaches its 127.0.0.1 through ssh.
