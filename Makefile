@@ -20,7 +20,18 @@
 #   make churn          looks for leaks while pods, Services, CRDs and exec sessions come and go for CHURN_SECONDS
 #   make docs           regenerates docs/flags.md from the programs' own tables
 #   make lint           floors and linters as in `make test`, and cppcheck and clang's warnings on all of the product
+#   make DEBIAN_ROOT=1  builds in a Debian root under build/, as on all systems but Debian 12 and 13; 0 uses the system's packages
 SHELL := /bin/bash
+
+# These goals enter the Debian root by themselves, or do not need it.
+OUTSIDE_GOALS := up down package archive node-image envtest release test test-all clean uninstall
+ifneq ($(filter-out $(OUTSIDE_GOALS),$(or $(MAKECMDGOALS),all)),)
+NEEDS_DEBIAN_ROOT := $(or $(shell DEBIAN_ROOT='$(DEBIAN_ROOT)' deploy/debian-root/run --is-needed),$(error Nothing was built))
+endif
+ifeq ($(NEEDS_DEBIAN_ROOT),yes)
+include deploy/debian-root/forward.mk
+else # to the end of this file
+
 COMPONENTS := etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim crictl dns ingress-controller flow skiff sandbox-relay hollow-nodes local-path-provisioner
 
 ifeq ($(SAN),1)
@@ -261,3 +272,4 @@ format:
 	clang-format -i $$(git ls-files '*.c' '*.h' | grep -vxFf tests/lint/older.txt)
 
 -include $(shell find $(BUILD)/obj $(BUILD)/tests -name '*.d' 2>/dev/null)
+endif

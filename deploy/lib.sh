@@ -39,6 +39,8 @@ NPM_PACKAGE=$ROOT/build/tools/npm.package # on a machine without npm (deploy/dep
 umask 022 # the users in containers must be able to read what goes into images
 # shellcheck source=lib/user.sh
 . "$DEPLOY/lib/user.sh"
+# shellcheck source=lib/debian-root.sh
+. "$DEPLOY/lib/debian-root.sh"
 # shellcheck source=sandbox/supervisor.sh
 . "$DEPLOY/sandbox/supervisor.sh"
 PKI=$CLUSTER/pki
@@ -47,6 +49,9 @@ USER_IMAGES=$CLUSTER/images    # one archive for each image that the user has ad
 export KUBECACHEDIR=$CLUSTER/kubectl-cache # not in the home directory, where it would stay
 RUN=$CLUSTER/run
 SERVICE=$CLUSTER/service       # what the supervisor outside of the hosts runs: the hosts and the load balancer
+
+# By Debian's names, also on a system without dpkg.
+native_architecture() { uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/'; }
 
 # remembered NAME DEFAULT: what the running cluster was started with.
 remembered() { if [[ -r $RUN/$1 ]]; then echo "$(<"$RUN/$1")"; else echo "$2"; fi; }

@@ -77,5 +77,6 @@ prepare_checkout() {
     mkdir -p "$TOOLS" # the compiler writes there too
     return_build_to_owner
     details=describe_build step "programs, packages and tools" compile_and_download "$@"
+    "$DEPLOY/debian-root/export-programs"
     step "images" "$DEPLOY/images/build"
 }

@@ -73,6 +73,17 @@ bundle_libraries() {
     credit_packages "$2" "${packages[@]}"
 }
 
+# bind_to_libraries DIRECTORY PROGRAM...: makes the programs use the loader and the libraries in that directory.
+# A wrapper that runs the loader would make /proc/self/exe the loader, and the programs find each other by it. DT_RPATH, unlike DT_RUNPATH,
+# also holds for the libraries of libraries, unless one has a search path of its own.
+bind_to_libraries() {
+    local program
+    for program in "${@:2}"; do
+        patchelf --set-interpreter "$1/${LOADER##*/}" "$program"
+        patchelf --force-rpath --set-rpath "$1" "$program"
+    done
+}
+
 # use_own_apt DIRECTORY [RELEASE]: from now on, apt in this shell sees an empty machine of the target architecture, with this machine's
 # release of Debian or the given one. This machine's package lists and dpkg's architectures stay as they are.
 use_own_apt() {
