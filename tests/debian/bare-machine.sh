@@ -3,10 +3,13 @@
 
 CLONE=/home/newcomer/skiff
 
-# make_bare_root RELEASE
+# set_up WHAT FUNCTION...: as `check`, but in this shell.
+set_up() { if "${@:2}" &>"$root.setup.log"; then pass "$1"; else fail "$1" "$(tail -n 20 "$root.setup.log")"; finish; exit; fi; }
+
+# make_bare_root RELEASE [PACKAGE...]
 make_bare_root() {
     mkdir -p "${root%/*}"
-    tests/tools/debian-root "$root" "$1" sudo make git || { tail -n 20 "$root.log" && return 1; }
+    tests/tools/debian-root "$root" "$1" sudo make git "${@:2}" || { tail -n 20 "$root.log" && return 1; }
     rm -f "$root"/etc/dpkg/dpkg.cfg.d/*mmdebstrap "$root"/var/lib/apt/lists/*_* "$root"/var/cache/apt/archives/*.deb
     # Packages come the way they come to this machine.
     apt-config dump Acquire | grep -iE 'proxy|Check-(Date|Valid-Until)' >"$root/etc/apt/apt.conf.d/99mirror"
@@ -51,10 +54,14 @@ provide_docker_and_kind() {
     as_root $CLONE/deploy/install deploy/dependencies/packages-docker.txt && as_root usermod --append --groups docker newcomer || return
     install build/kind/trixie/usr/bin/kind "$root/usr/local/bin/"
     ln -s $CLONE/tests/kind/docker "$root/usr/local/bin/"
+    start_docker
+}
+
+start_docker() {
     # shellcheck disable=SC2016
     as_root sh -c 'exec dockerd --exec-opt native.cgroupdriver=cgroupfs $(dockerd --help | grep -o -- --oom-score-adjust | sed "s/$/=0/")' \
         &>"$root.docker.log" </dev/null &
-    eventually 30 as_newcomer 'docker version' >/dev/null || { tail "$root.docker.log" && return 1; }
+    eventually 30 as_root docker version >/dev/null || { tail "$root.docker.log" && return 1; }
 }
 
 # A real machine's first process is systemd. This one has no way out afterwards.
