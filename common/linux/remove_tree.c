@@ -78,8 +78,8 @@ static int open_directory(const struct entry *entry, bool may_be_mount)
                            .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS |
                                       (may_be_mount ? 0 : RESOLVE_NO_XDEV)};
     int fd = (int)syscall(SYS_openat2, entry->parent, entry->name, &how, sizeof(how));
-    return fd < 0 && errno == ENOSYS ? open_without_openat2(entry, (int)how.flags, may_be_mount)
-                                     : fd;
+    bool is_filtered = fd < 0 && (errno == ENOSYS || errno == EPERM); /* EPERM: systemd 247 */
+    return is_filtered ? open_without_openat2(entry, (int)how.flags, may_be_mount) : fd;
 }
 
 static bool move_to_top(struct removal *r, const struct entry *entry)
