@@ -11,6 +11,7 @@
 #include "common/http/libcurl.h"
 #include "common/base/mem.h"
 #include "common/tls/credential_file.h"
+#include "common/tls/system_cas.h"
 
 enum { DEFAULT_TIMEOUT_MS = 5000, RESPONSE_MAX = 256 << 20 };
 
@@ -157,6 +158,7 @@ static CURL *take_handle(struct extender_client *c)
     curl->easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_response);
     curl->easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, c->insecure ? 0L : 1L);
     curl->easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, c->insecure ? 0L : 2L);
+    curl->easy_setopt(easy, CURLOPT_CAINFO, system_cas_file());
     if (c->paths[CA]) /* only this CA is trusted */
         curl->easy_setopt(easy, CURLOPT_CAPATH, NULL);
     for (size_t i = 0; i < CREDENTIALS; i++)

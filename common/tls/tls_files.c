@@ -12,6 +12,7 @@
 #include "common/tls/tls_memory.h"
 #include "common/base/broker.h"
 #include "common/base/buf.h"
+#include "common/tls/system_cas.h"
 
 enum { CERT, KEY, CA, CRL, FILES };
 
@@ -105,7 +106,9 @@ static bool load_credentials(const struct tls_files *f, struct tls_credentials *
         rc = gnutls_priority_init(&c->priority, f->priorities, NULL);
     if (rc >= 0 && (ca || f->system_trust)) {
         what = ca ? ca : "the system's authorities";
-        rc = ca ? load_file(c->x509, f, CA) : gnutls_certificate_set_x509_system_trust(c->x509);
+        rc = ca ? load_file(c->x509, f, CA)
+                : gnutls_certificate_set_x509_trust_file(c->x509, system_cas_file(),
+                                                         GNUTLS_X509_FMT_PEM);
         rc = rc ? rc : GNUTLS_E_NO_CERTIFICATE_FOUND;
     }
     if (rc >= 0 && crl) {

@@ -13,6 +13,7 @@
 #include "common/base/mem.h"
 #include "common/tls/pem.h"
 #include "common/base/timefmt.h"
+#include "common/tls/system_cas.h"
 
 enum {
     PATH_LENGTH_MAX = 10,
@@ -73,7 +74,7 @@ static void load_system_roots(struct certificates *roots)
 {
     const char *file = getenv("SSL_CERT_FILE");
     cleanup_buf struct buf bundle = {0};
-    if (buf_read_file(&bundle, file && *file ? file : "/etc/ssl/certs/ca-certificates.crt", NULL))
+    if (buf_read_file(&bundle, file && *file ? file : system_cas_file(), NULL))
         load_bundle(roots, buf_str(&bundle), NULL);
 }
 

@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/tls/credential_file.h"
+#include "common/tls/system_cas.h"
 
 enum { TIMEOUT_MS = 10000 };
 
@@ -113,6 +114,7 @@ static bool prepare(struct span_collector *c, struct error **err)
     curl->easy_setopt(c->easy, CURLOPT_NOSIGNAL, 1L);
     curl->easy_setopt(c->easy, CURLOPT_TIMEOUT_MS, (long)TIMEOUT_MS);
     curl->easy_setopt(c->easy, CURLOPT_WRITEFUNCTION, discard);
+    curl->easy_setopt(c->easy, CURLOPT_CAINFO, system_cas_file());
     if (setting("CERTIFICATE"))
         curl->easy_setopt(c->easy, CURLOPT_CAINFO,
                           credential_file_readable(setting("CERTIFICATE")));
