@@ -13,6 +13,7 @@
 #include "skiff/commands/test.h"
 #include "skiff/machine/machine.h"
 #include "skiff/machine/settings_reference.h"
+#include "skiff/node/fallback.h"
 
 static bool print_text(const struct invocation *invocation, struct error **err);
 
@@ -144,6 +145,8 @@ static bool run_command(const struct command *command, const struct invocation *
         setenv("PATH", path, 1);
         umask(022);
     }
+    if (!(command->traits & COMMAND_FOR_ANYONE) && command != &command_kubectl)
+        fallback_add_to_path(one_of(command->name, "init,join,restore,upgrade"));
     bool locks = (command->traits & COMMAND_LOCKS) && !invocation_has(invocation, "dry-run");
     cleanup_close int lock = locks ? machine_lock(err) : -1;
     return (!locks || lock >= 0) && check_not_duplicate(command, err) &&

@@ -15,7 +15,7 @@ control_purls() {
 
 # package_purls PACKAGE...: for packages that were unpacked for the build or are installed. An unknown one gets no version.
 package_purls() {
-    local package root controls='' installed=() roots=("$UNPACKED" "$IMAGES/busybox.package")
+    local package root controls='' installed=() roots=("$UNPACKED" "$IMAGES"/{busybox,fallback}.package)
     [[ -z $SYSROOT ]] || roots=("$SYSROOT")
     for package; do
         for root in "${roots[@]}"; do

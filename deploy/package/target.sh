@@ -5,6 +5,8 @@ NODE_PROGRAMS=(etcd-lite apiserver scheduler controller-manager kubelet kube-pro
 ENVTEST_PROGRAMS=(etcd-lite apiserver scheduler controller-manager hollow-nodes skiff)
 NODE_IMAGES=(pause dns ingress_controller)
 SANDBOX_IMAGES=(busybox demo)
+# Another system's NSS modules need these, and its own copies work only with its own C library.
+LIBC_PARTS=(libdl.so.2 libnss_compat.so.2 libpthread.so.0 libresolv.so.2 librt.so.1 libutil.so.1)
 NATIVE_BIN=$BIN
 export LC_ALL=C # the order of files must not depend on the language of whoever builds
 
@@ -63,7 +65,7 @@ libraries_for() {
 # DIRECTORY, and their copyright files and inventory to LICENSES. It needs ../images/licenses.sh.
 bundle_libraries() {
     local name later=() paths libraries packages
-    for name in "${LOADED_LATER[@]}"; do
+    for name in "${LOADED_LATER[@]}" "${LIBC_PARTS[@]}"; do
         later+=("$(find_library "$name")")
     done
     paths=$(libraries_for "${@:3}" "${later[@]/#/$SYSROOT}")

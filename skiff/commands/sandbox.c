@@ -5,6 +5,7 @@
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
 #include "skiff/machine/machine.h"
+#include "skiff/node/fallback.h"
 
 /* The caller frees the path. NULL if the sandbox's scripts are not installed. */
 static char *sandbox_directory(void)
@@ -74,6 +75,8 @@ bool kubectl_run(const struct invocation *invocation, struct error **err)
     }
     cleanup_free char *shipped = paths_find_shipped("tools/kubectl");
     cleanup_free char *program = shipped ? mem_strdup(shipped) : process_find("kubectl");
+    if (!program)
+        program = fallback_find("kubectl");
     if (program)
         return execute(program, option, invocation->argv + 1, err);
     error_setf(err, "kubectl is not installed; install the package skiff-kubectl, or use `skiff "

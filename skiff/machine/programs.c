@@ -36,6 +36,12 @@ char *programs_kept_directory(void)
                                                     : mem_printf("%s" KEPT_SUFFIX, root);
 }
 
+char *programs_installed_root(void)
+{
+    cleanup_free char *kept = programs_kept_directory();
+    return mem_strndup(kept, strlen(kept) - strlen(KEPT_SUFFIX));
+}
+
 static char *kept_path(const char *name)
 {
     cleanup_free char *directory = programs_kept_directory();

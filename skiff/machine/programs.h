@@ -12,6 +12,8 @@
 
 char *programs_own_root(void);
 char *programs_kept_directory(void);
+/* The installation, also if we run from a copy. */
+char *programs_installed_root(void);
 /* Identifies the programs of a root by their sizes and times, which a copy shares. */
 char *programs_id(const char *root);
 char *programs_own_id(void);

@@ -43,6 +43,7 @@ check_contents() {
     check_output "$name: the SBOM has its checksum" "^$(sha256sum <"$2" | cut -c1-64)$" \
         jq -r --arg name "$name" '.components[] | select(.name == $name).hashes[].content' "$1"
     [[ $name != skiff-@(kubectl|envtest|node)_* ]] || check_output "and kubectl's modules" 'spf13.cobra v?[0-9]' listed "$1" "$2"
+    [[ $name != skiff_*.tar.gz ]] || check_output "and the runtime" '^containerd [0-9]' listed "$1" "$2"
     [[ $name != skiff-kubectl_* ]] || return 0
     check "it unpacks" unpack "$2" "$3"
     check_equal "and reports the version" "$(<VERSION)" "$(versions_in "$3")"

@@ -115,6 +115,7 @@ boot() {
     [ ! -w "${SKIFF_FAULT_LOG:-}" ] || mount --bind "${SKIFF_FAULT_LOG%/*}" dev/hugepages
     mkdir -p .outside
     pivot_root . .outside
+    hash -r # Debian 11 has mount in /bin
     umount -l /.outside
     mount --make-rshared /
     # Where cgroups are of version 1, systemd must not mount those of version 2, which all machines would share.
