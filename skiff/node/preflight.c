@@ -59,6 +59,11 @@ static void check_programs(struct findings *findings)
     }
     if (!machine_runs_pods(machine))
         return;
+    if (machine_uses_systemd(machine) && file_exists("/run/systemd/system") &&
+        !file_exists("/run/dbus/system_bus_socket"))
+        report(findings, "DBus",
+               "The kubelet reaches systemd through D-Bus, which does not run. Install the package "
+               "dbus, and run `systemctl start dbus`.");
     require_program(findings, "containerd", "containerd");
     require_program(findings, "ctr", "containerd");
     if (!process_is_installed("crun"))
