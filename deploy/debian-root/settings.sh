@@ -40,3 +40,12 @@ adapt_environment() {
     export LANG=C.UTF-8 SHELL=/bin/bash
     [[ ! ${MAKEFLAGS:-} =~ \ --jobserver-[^\ ]* ]] || MAKEFLAGS=${MAKEFLAGS/"${BASH_REMATCH[0]}"/}
 }
+
+# lib.sh exports the present sandbox's settings, which must not bind a shell or a test that starts another one.
+restore_callers_variables() {
+    local entry names=(HOSTS HOST_KIND VM_HOSTS KUBECACHEDIR)
+    unset "${names[@]}"
+    while IFS= read -r -d '' entry; do
+        [[ " ${names[*]} " != *" ${entry%%=*} "* ]] || export "${entry?}"
+    done </proc/$$/environ
+}

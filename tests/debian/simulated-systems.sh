@@ -13,6 +13,7 @@ make_bullseye() { make_bare_root bullseye; }
 make_ubuntu() {
     make_bare_root bookworm docker.io && link_resolv_conf || return
     set_os_release ubuntu debian 'Ubuntu 24.04 LTS' noble
+    mkdir -p "$root/lib/modules"
     echo trixie/sid >"$root/etc/debian_version"
     rm "$root"/etc/apt/{sources.list,trusted.gpg.d/*} "$root"/usr/share/keyrings/*
 }
