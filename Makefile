@@ -217,6 +217,7 @@ test-sanitizers:
 docs: all
 	@tests/lint/flag_reference.py --write
 	@tests/lint/settings_reference.py --write
+	@tests/lint/kernel_reference.py --write
 
 # The store and a whole cluster under faults for CHAOS_SECONDS; SEED=N repeats a run.
 CHAOS_SECONDS ?= 1800
@@ -262,6 +263,7 @@ test-upgrade:
 	@tests/upgrade/run $(FROM)
 test-vm:
 	@tests/vm/worker.sh && tests/vm/resources.sh && tests/vm/machines.sh && tests/vm/install.sh && tests/vm/used-machine.sh && tests/vm/nfs.sh && tests/vm/nat.sh && tests/vm/advice-nat.sh && tests/vm/arm64.sh
+	@tests/vm/kernel.sh && tests/vm/rootless.sh && tests/vm/apparmor.sh
 bench:
 	@tests/bench/run
 conformance:

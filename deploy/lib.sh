@@ -73,6 +73,7 @@ fi
 declare -A HOST_IP=([cp-1]=10.89.0.11 [cp-2]=10.89.0.12 [cp-3]=10.89.0.13 [worker-1]=10.89.0.21 [worker-2]=10.89.0.22
     [vm-1]=10.89.0.11 [vm-2]=10.89.0.12 [vm-3]=10.89.0.13)
 # IPv6 beside IPv4, where this machine has it; IPV6= in the environment leaves it out, and IPV6=only leaves IPv4 out.
+# Earlier releases wrote ipv4-only on kernels without nft_fib_ipv6, and a cluster's ranges cannot change.
 IPV6=${IPV6-$([[ ! -e /proc/net/if_inet6 || -e $CLUSTER/ipv4-only ]] || echo 1)}
 [[ ! -e $CLUSTER/ipv6-only ]] || IPV6=only
 declare -A HOST_IP6=([cp-1]=fd00:89::11 [cp-2]=fd00:89::12 [cp-3]=fd00:89::13 [worker-1]=fd00:89::21 [worker-2]=fd00:89::22

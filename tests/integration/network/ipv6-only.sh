@@ -8,7 +8,7 @@ up() { IPV6=only NO_BUILD=1 NO_DEMO=1 deploy/up; }
 node_port() { k -n ingress-nginx get service ingress-nginx-controller -o "jsonpath={.spec.ports[?(@.port==$1)].nodePort}"; }
 status_of() { deploy/sandbox/network outside curl -sk -o /dev/null -w '%{http_code}' --max-time 5 "$1"; }
 
-if [ ! -d /proc/sys/net/ipv6 ]; then
+if [ ! -e /proc/net/if_inet6 ]; then
     check_fails "a kernel that cannot do it is named" 'needs a kernel with IPv6' up
 elif check "the sandbox starts, with ready add-ons" up; then
     check_empty "a node has no IPv4 address" deploy/host worker-1 ip -4 address show scope global
