@@ -81,8 +81,9 @@ bundle_libraries() {
 bind_to_libraries() {
     local program
     for program in "${@:2}"; do
-        patchelf --set-interpreter "$1/${LOADER##*/}" "$program"
+        # In the other order or in one call, patchelf 0.18 damages Debian 13's containerd.
         patchelf --force-rpath --set-rpath "$1" "$program"
+        patchelf --set-interpreter "$1/${LOADER##*/}" "$program"
     done
 }
 
