@@ -7,8 +7,8 @@ from pathlib import Path
 
 from documents import repository_paths
 
-# A name with a tag or a further slash belongs to an image.
-NAME = re.compile(r"(?<![\w./])(?:[a-z]+\.)*skiff\.(?!kept)[a-z]+/[\w-]*(?![\w/$-]|:\w)")
+# A name with a tag, a further slash or the domain skiff.invalid belongs to an image.
+NAME = re.compile(r"(?<![\w./])(?:[a-z]+\.)*skiff\.(?!kept|invalid)[a-z]+/[\w-]*(?![\w/$-]|:\w)")
 OLDER_NAMES = {"skiff.io/has-rival", "skiff.local/certificate", "skiff.local/image", "skiff.local/gateway", "skiff.local/gateway-alias-hash",
                "skiff.local/gateway-controller", "skiff.local/gateway-controller-namespace"}
 
