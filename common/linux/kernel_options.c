@@ -3,7 +3,7 @@
 #include "common/base/buf.h"
 #include "common/linux/kernel_probe.h"
 
-#define BY_OTHER_CHECK .probe = {PROBE_NONE}
+#define BY_OTHER_CHECK .probe = {.kind = PROBE_NONE}
 #define BY_FILE(path)  .probe = {.kind = PROBE_FILE, .name = (path)}
 #define BY_LINK(type)  .probe = {.kind = PROBE_LINK, .name = (type)}
 #define BY_CONNTRACK   .probe = {.kind = PROBE_CONNTRACK}

@@ -100,8 +100,9 @@ const struct command command_backup = {
         "keeps the last six. The setting backup.command copies each one to another machine.\n\n"
         "In a node of kind or Docker, --image prints a node image with the cluster's objects, images\n"
         "and volumes. Each cluster that is created from it is a copy of this one.",
-    .examples = "sudo skiff backup\nsudo skiff backup /mnt/usb/cluster.tar.gz\n"
-                "docker exec kind-control-plane skiff backup --image skiff.invalid/shop | docker load",
+    .examples =
+        "sudo skiff backup\nsudo skiff backup /mnt/usb/cluster.tar.gz\n"
+        "docker exec kind-control-plane skiff backup --image skiff.invalid/shop | docker load",
     .options =
         (const struct command_option[]){
             {"image", "NAME", "Print an archive for `docker load` instead", NULL},

@@ -75,7 +75,7 @@ step_module_loaded() {
 # Not through ssh, whose encryption is slow in an emulated machine.
 load_node_image() {
     local archive=${NODE_ARCHIVE:-$PWD/build/skiff-node_amd64.tar}
-    ! on laptop docker image inspect skiff.invalid/node >/dev/null 2>&1 || return 0
+    [[ -z $(on laptop docker images --quiet skiff.invalid/node) ]] || return 0
     build/images/busybox httpd -p 192.0.2.1:8001 -h "${archive%/*}" && on laptop "curl -sSf http://192.0.2.1:8001/${archive##*/} | docker load"
 }
 
@@ -101,7 +101,7 @@ create_kind_cluster() {
 
 step_kind() {
     load_node_image && eventually 10 remove_modules nft_hash || return
-    check_fails "kind shows which option is missing" CONFIG_NFT_HASH create_kind_cluster
+    check_fails "kind shows which option is missing" 'CONFIG_NFT_HASH' create_kind_cluster
     restore_modules nft_hash
     check_output "kind creates a cluster" 'Ready after' create_kind_cluster || return
     check_container kind-control-plane
