@@ -17,8 +17,6 @@
 #include "kubelet/files/atomic.h"
 
 #define OWNER "kubelet" /* the user whose subordinate IDs are for pods */
-#define MORE_IDS                                                                                   \
-    "give the user who runs the node more IDs in the computer's /etc/subuid and /etc/subgid"
 
 /* The kernel does not accept the last 32-bit number as an ID. */
 static bool is_valid(int64_t first, int64_t count)
@@ -70,25 +68,6 @@ static bool read_subordinate_ids(const char *dir, const char *name, struct id_ra
     return true;
 }
 
-static bool limit_to_existing_ids(struct id_range *pool, uint32_t size, struct error **err)
-{
-    const char *const maps[] = {ID_MAP_USERS, ID_MAP_GROUPS};
-    for (size_t i = 0; i < ARRAY_LEN(maps); i++) {
-        uint32_t existing = id_map_count_from(maps[i], pool->first);
-        if (existing >= pool->count)
-            continue;
-        pool->count = existing;
-        if (existing < size) {
-            error_setf(err,
-                       "this rootless node cannot spare %" PRIu32
-                       " IDs for a pod with hostUsers: false; " MORE_IDS,
-                       size);
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool read_pool(const struct user_namespace_options *options, struct id_range *pool,
                       struct error **err)
 {
@@ -109,7 +88,7 @@ static bool read_pool(const struct user_namespace_options *options, struct id_ra
         return false;
     }
     *pool = users.count ? users : (struct id_range){size, UINT32_MAX - size};
-    return limit_to_existing_ids(pool, size, err);
+    return true;
 }
 
 /* --- the pods' records --- */
@@ -221,15 +200,21 @@ static bool check_id(const char *map, const char *field, const cJSON *id, struct
 {
     if (!cJSON_IsNumber(id) || id_map_count_from(map, (uint32_t)id->valueint))
         return true;
-    error_setf(err,
-               "%s %d does not exist on this rootless node; use an ID below %" PRIu32
-               ", or " MORE_IDS,
-               field, id->valueint, id_map_count_from(map, 0));
+    error_setf(
+        err,
+        "%s %d does not exist on this rootless node; use an ID below %" PRIu32
+        ", or give the user who runs the node more IDs in the computer's /etc/subuid and /etc/subgid",
+        field, id->valueint, id_map_count_from(map, 0));
     return false;
 }
 
 bool user_namespace_check_ids(const cJSON *owner, struct error **err)
 {
+    if (!json_bool(owner, "hostUsers", true) && id_map_is_partial()) {
+        error_setf(err,
+                   "hostUsers: false needs ID-mapped mounts, which a rootless node may not create");
+        return false;
+    }
     const cJSON *group, *context = json_get(owner, "securityContext");
     cJSON_ArrayForEach (group, json_get(context, "supplementalGroups"))
         if (!check_id(ID_MAP_GROUPS, "supplemental group", group, err))

@@ -17,5 +17,5 @@ bool user_namespace_ensure(const struct user_namespace_options *options, const c
                            struct id_range *range, struct error **err);
 
 /* Fails if the securityContext of a pod's spec or of a container names an ID that the node's own
- * user namespace lacks. The kernel would only say "Invalid argument". */
+ * user namespace lacks, or if a pod asks for a user namespace inside that one. */
 bool user_namespace_check_ids(const cJSON *owner, struct error **err);

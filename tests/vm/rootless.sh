@@ -6,7 +6,7 @@
 #   kind, two_nodes, alone        replace the cluster with a new one, and check it
 #   slirp                         like alone, on the network of Podman 4
 #   restart, copy                 stop and start that cluster's node; start a prepared image of it
-#   refusals, more_ids            rootless Podman on a computer that lacks something; with IDs for pods' own user namespaces
+#   refusals                      rootless Podman on a computer that lacks something
 #   DEBUG=1                       opens a shell at the end, while the machine still runs
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
@@ -162,16 +162,6 @@ step_refusals() {
     set_subordinate_ids 65536
 }
 
-step_more_ids() {
-    remove_cluster
-    set_subordinate_ids 262144
-    create_alone $NODE_IMAGE || return
-    k run nested --image="$BUSYBOX" --restart=Never --overrides='{"spec": {"hostUsers": false}}' -- cat /proc/self/uid_map >/dev/null
-    comes_to "a pod gets a user namespace of its own" '^ +0 +(65536|131072|196608) +65536$' k logs nested || k events --for pod/nested
-    remove_cluster
-    set_subordinate_ids 65536
-}
-
-(($#)) || set -- boot podman load kind copy two_nodes restart alone restart slirp refusals more_ids unload \
+(($#)) || set -- boot podman load kind copy two_nodes restart alone restart slirp refusals unload \
     docker load kind two_nodes alone restart unload root_podman load kind two_nodes alone restart
 run_steps "$@"

@@ -59,5 +59,5 @@ expect_event() { # what, pod, fields of its spec, regex
 check_missing_ids() {
     [[ $owner != root ]] || return 0
     expect_event "an ID beyond the user's is explained" high '"securityContext": {"fsGroup": 1000000}' 'fsGroup 1000000 does not exist.*/etc/subgid'
-    expect_event "and so is hostUsers: false" nested '"hostUsers": false' 'cannot spare 65536 IDs.*/etc/subuid'
+    expect_event "and so is hostUsers: false" nested '"hostUsers": false' 'needs ID-mapped mounts'
 }
