@@ -16,7 +16,7 @@ os_release_field() (
 has_debian_packages() {
     local family
     family=" $(os_release_field ID) $(os_release_field ID_LIKE) "
-    [[ $family == *' debian '* && $family != *' ubuntu '* && -n $(type -P apt-get) ]] && grep -qsE '^1[23](\.|$)' /etc/debian_version
+    [[ $family == *' debian '* && $family != *' ubuntu '* ]] && grep -qsE '^1[23](\.|$)' /etc/debian_version
 }
 
 needs_debian_root() {
