@@ -385,6 +385,8 @@ def the_page_opens_on_a_server_that_fails_everyone_and_agrees_with_the_terminal(
         assert messages, "the terminal does not see the failed requests"
         with Browser() as visitor:
             visitor.driver.get(os.environ["PAGE"])
+            # Clients keep coming: a single failure just after the pod became ready may not count.
+            wait_for(lambda: visit_and_ask() and any(messages[0] in text for text in visitor.texts(".problem")))
             visitor.wait_for_text("#problems:not([hidden]) .problem", re.escape(messages[0]))
             keep_picture(visitor, "problems")
             visitor.run("[...document.querySelectorAll('.problem')].find((line) => line.textContent.includes(arguments[0])).click()", messages[0])
