@@ -21,16 +21,19 @@
 
 #define OUR_FILE "10-skiff.conflist"
 
+static bool is_configuration(const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    return dot && one_of(dot, ".conf,.conflist,.json");
+}
+
 /* Does a user's own network configuration stand here? Then it is the user's choice. */
 static bool others_file(const char *dir)
 {
     bool found = false;
     DIR *d = opendir(dir);
-    for (struct dirent *e; d && !found && (e = readdir(d));) {
-        const char *dot = strrchr(e->d_name, '.');
-        found = dot && (strcmp(dot, ".conf") == 0 || strcmp(dot, ".conflist") == 0 || strcmp(dot, ".json") == 0) &&
-                strcmp(e->d_name, OUR_FILE) != 0;
-    }
+    for (struct dirent *e; d && !found && (e = readdir(d));)
+        found = is_configuration(e->d_name) && strcmp(e->d_name, OUR_FILE) != 0;
     if (d)
         closedir(d);
     return found;
@@ -44,9 +47,7 @@ static char *first_configuration(const char *conf_dir)
     if (!dir)
         return NULL;
     for (const struct dirent *e; (e = readdir(dir));) {
-        const char *dot = strrchr(e->d_name, '.');
-        if (dot && one_of(dot, ".conf,.conflist,.json") &&
-            (!first || strcmp(e->d_name, first) < 0)) {
+        if (is_configuration(e->d_name) && (!first || strcmp(e->d_name, first) < 0)) {
             free(first);
             first = mem_strdup(e->d_name);
         }

@@ -13,7 +13,7 @@
 static unsigned uses_of(const struct machine *machine)
 {
     const char *backend = settings_text(machine->settings, "networking.backend");
-    bool has_pod_network = machine_runs_pods(machine) && !same_text(backend, "none");
+    bool has_pod_network = machine_runs_pods(machine) && machine_has_pod_network(machine);
     unsigned uses = machine_runs_store(machine) ? KERNEL_FOR_STORE : 0;
     if (machine_runs_pods(machine))
         uses |= KERNEL_FOR_CONTAINERS;
