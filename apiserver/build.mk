@@ -9,7 +9,8 @@ $(BUILD)/tools/mkschema: apiserver/tools/mkschema.c
 $(SCHEMA_TABLE): $(BUILD)/tools/mkschema $(SCHEMA_FILES)
 	@mkdir -p $(@D)
 	$(Q)$(BUILD)/tools/mkschema $@ $(SCHEMA_FILES)
-$(BUILD)/obj/gen/apiserver/schema_table.o: $(SCHEMA_TABLE) apiserver/schema/schema.h apiserver/schema/schema_internal.h
+$(BUILD)/obj/gen/apiserver/schema_table.o: $(SCHEMA_TABLE) apiserver/schema/schema.h apiserver/schema/schema_internal.h \
+    common/program/feature_gates.def $(BUILD)/gen/skiff_version.h
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CFLAGS_all) -c $< -o $@
 

@@ -22,6 +22,7 @@
 #include "apiserver/crd/controller.h"
 #include "apiserver/encryption/encryption.h"
 #include "apiserver/faults/injector.h"
+#include "apiserver/kinds/availability.h"
 #include "apiserver/kinds/builtin.h"
 #include "apiserver/kinds/core/service_repair.h"
 #include "apiserver/kinds/core/services.h"
@@ -40,6 +41,7 @@
 #include "common/linux/host_address.h"
 #include "common/base/text.h"
 #include "common/linux/service_notify.h"
+#include "common/program/features.h"
 #include "common/program/validate_only.h"
 #include "common/tls/tls_policy.h"
 #include "common/json/json_arena.h"
@@ -57,7 +59,7 @@ struct options {
     struct authentication_options authentication;
     struct authorization_options authorization;
     struct audit_options audit;
-    char *tracing_config, *flow_socket;
+    char *tracing_config, *flow_socket, *runtime_config;
     struct admission_flags admission;
     bool allow_privileged, flow_control, metrics_api, aggregator_routing;
     struct api_config config;
@@ -264,6 +266,9 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "UID of the Namespace kube-system"},
         {"print-encryption", FLAG_BOOL, &o->print_encryption,
          "As --validate-only, but also print the metric skiff_encryption_provider"},
+        FEATURE_FLAGS,
+        {"runtime-config", FLAG_STRINGS, &o->runtime_config,
+         "APIs to turn on or off, as GROUP/VERSION=true, GROUP/VERSION/RESOURCE=false or api/beta=true"},
         FLAGS_MEANINGLESS_EVERYWHERE,
         {"enable-garbage-collector,"
          "enable-logs-handler,permit-port-sharing,permit-address-sharing,"
@@ -279,7 +284,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "max-connection-bytes-per-sec,peer-advertise-ip,peer-advertise-port,peer-ca-file,"
          "shutdown-watch-termination-grace-period,storage-initialization-timeout,"
          "livez-grace-period,min-request-timeout,"
-         "runtime-config,shutdown-delay-duration,storage-backend,storage-media-type,"
+         "shutdown-delay-duration,storage-backend,storage-media-type,"
          "authorization-policy-file,cors-allowed-origins,egress-selector-config-file,"
          "etcd-servers-overrides,kubernetes-service-node-port,service-account-signing-endpoint,"
          "strict-transport-security-directives,tls-sni-cert-key,watch-cache-sizes",
@@ -287,7 +292,8 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {0},
     };
     if (!component_parse_flags(argc, argv, flags,
-                               "Serves the Kubernetes API from an etcd v3 store.", err))
+                               "Serves the Kubernetes API from an etcd v3 store.", err) ||
+        !features_configure(err) || !availability_configure(o->runtime_config, err))
         return false;
     if (!o->etcd_servers) {
         error_setf(err, "--etcd-servers is needed");
@@ -451,6 +457,7 @@ int main(int argc, char **argv)
     kinds_register();
     if (o.metrics_api)
         kinds_register_metrics();
+    availability_warn();
     if (!run_apiserver(&o, &err)) {
         if (o.validate_store)
             fprintf(stderr, "%s\n", error_message(err));

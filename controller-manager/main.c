@@ -15,6 +15,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/json/json_arena.h"
+#include "common/program/features.h"
 #include "common/program/validate_only.h"
 #include "common/trace/span_export.h"
 #include "common/tls/tls_policy.h"
@@ -261,6 +262,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         TLS_POLICY_FLAGS,
         FLAG_FLOW,
         FLAG_VALIDATE_ONLY,
+        FEATURE_FLAGS,
         FLAGS_MEANINGLESS_EVERYWHERE,
         FLAGS_MEANINGLESS_FOR_CLIENTS,
         {"configure-cloud-routes,enable-garbage-collector,enable-leader-migration,"
@@ -289,7 +291,8 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         {NULL, 0, NULL, NULL},
     };
     if (!component_parse_flags(argc, argv, table, "Runs the controllers of a Kubernetes cluster.",
-                               err))
+                               err) ||
+        !features_configure(err))
         return false;
     apply_single_stack_mask(f);
     apply_cloud_provider(f);

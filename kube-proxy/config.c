@@ -9,6 +9,7 @@ static const struct config_field fields[] = {
     {"detectLocal.bridgeInterface", "pod-bridge-interface", CONFIG_TEXT, false},
     {"detectLocal.interfaceNamePrefix", "pod-interface-name-prefix", CONFIG_TEXT, false},
     {"detectLocalMode", "detect-local-mode", CONFIG_TEXT, false},
+    {"featureGates", "feature-gates", CONFIG_GATES, false},
     {"healthzBindAddress", "healthz-bind-address", CONFIG_TEXT, false},
     {"hostnameOverride", "hostname-override", CONFIG_TEXT, false},
     {"iptables.localhostNodePorts", "iptables-localhost-nodeports", CONFIG_BOOL, true},
@@ -27,7 +28,7 @@ static const struct config_field fields[] = {
 static const char unused[] =
     " apiVersion kind bindAddressHardFail clientConnection.acceptContentTypes"
     " clientConnection.burst clientConnection.contentType clientConnection.qps configSyncPeriod"
-    " conntrack enableProfiling featureGates iptables.minSyncPeriod"
+    " conntrack enableProfiling iptables.minSyncPeriod"
     " iptables.syncPeriod ipvs logging oomScoreAdj portRange showHiddenMetricsForVersion"
     " windowsRunAsService winkernel ";
 
@@ -38,8 +39,6 @@ static const char *const always[] = {
     "false",
     "enableProfiling",
     "false",
-    "featureGates.KubeletInUserNamespace",
-    "true",
     "ipvs.strictARP",
     "false",
     "winkernel.enableDSR",

@@ -14,6 +14,7 @@
 #include "common/base/text.h"
 #include "common/linux/service_notify.h"
 #include "common/network/local_pods.h"
+#include "common/program/features.h"
 #include "common/program/validate_only.h"
 #include "common/trace/span_export.h"
 #include "kube-proxy/api_servers.h"
@@ -106,6 +107,7 @@ static const struct flag flags[] = {
      "them"},
     FLAG_FLOW,
     FLAG_VALIDATE_ONLY,
+    FEATURE_FLAGS,
     FLAGS_MEANINGLESS_EVERYWHERE,
     {"bind-address-hard-fail,conntrack-tcp-be-liberal,ipvs-strict-arp",
      FLAG_MEANINGLESS_BOOL, NULL, NULL},
@@ -173,7 +175,7 @@ static void probe_proxy(void *proxy)
 static bool read_config_file(struct error **err)
 {
     if (!config_file)
-        return true;
+        return features_configure(err);
     if (!component_flag_given(argument_count, arguments, "configure-routes"))
         configure_routes = false;
     if (!component_flag_given(argument_count, arguments, "network-policy"))
@@ -181,7 +183,8 @@ static bool read_config_file(struct error **err)
     if (!component_flag_given(argument_count, arguments, "cluster-cidr"))
         *cluster_cidr = 0;
     return config_fields_load(&proxy_config_format, config_file, flags, argument_count, arguments,
-                              err);
+                              err) &&
+           features_configure(err);
 }
 
 static bool check_role(struct error **err)

@@ -34,6 +34,7 @@ static const struct config_field fields[] = {
      false},
     {"evictionSoft", "eviction-soft", CONFIG_THRESHOLDS, false},
     {"evictionSoftGracePeriod", "eviction-soft-grace-period", CONFIG_AMOUNTS, false},
+    {"featureGates", "feature-gates", CONFIG_GATES, false},
     {"healthzBindAddress", "healthz-bind-address", CONFIG_TEXT, false},
     {"healthzPort", "healthz-port", CONFIG_INT32, true},
     {"imageGCHighThresholdPercent", "image-gc-high-threshold", CONFIG_INT32, true},
@@ -86,7 +87,7 @@ static const char unused[] =
     " draManagerReconcilePeriod enableContentionProfiling enableControllerAttachDetach"
     " enableDebugFlagsHandler enableProfilingHandler enableServer"
     " enforceNodeAllocatable eventBurst eventRecordQPS"
-    " failCgroupV1 failSwapOn featureGates fileCheckFrequency hairpinMode"
+    " failCgroupV1 failSwapOn fileCheckFrequency hairpinMode"
     " httpCheckFrequency imagePullCredentialsVerificationPolicy imageServiceEndpoint"
     " iptablesDropBit iptablesMasqueradeBit kernelMemcgNotification kubeAPIBurst kubeAPIQPS"
     " kubeReservedCgroup kubeletCgroups localStorageCapacityIsolation logging"
@@ -115,8 +116,6 @@ static const char *const always[] = {
     "true",
     "failSwapOn",
     "false",
-    "featureGates.KubeletInUserNamespace",
-    "true",
     NULL,
 };
 

@@ -9,6 +9,7 @@
 #include "common/client/kube_client.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/program/features.h"
 #include "common/trace/span_export.h"
 #include "common/base/text.h"
 #include "common/api/quantity.h"
@@ -246,6 +247,7 @@ static const struct flag flag_table[] = {
     {"preview", FLAG_STRING, &flags.preview,
      "As --validate-only, but also print the allocatable resources and the eviction thresholds that are met, if the images are in this directory"},
     {"try-pod", FLAG_BOOL, &flags.try_pod, "Let the container runtime start and remove a pod without containers, and exit"},
+    FEATURE_FLAGS,
     FLAGS_MEANINGLESS_EVERYWHERE,
     {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains,"
      "cgroups-per-qos,cpu-cfs-quota,enable-load-reader,enable-server,exit-on-lock-contention,"
@@ -658,7 +660,7 @@ static bool run_kubelet(struct error **err)
     k.allowed_sysctls = flags.allowed_sysctls;
     k.pod_max_pids = flags.pod_max_pids;
     k.ids_per_pod = (uint32_t)flags.ids_per_pod;
-    k.version = mem_strdup("1.36");
+    k.version = mem_printf("1.%d", emulated_minor());
     k.api = (struct kubelet_api){api_request, api_event, &clients};
     if (!offline_restart_prepare(&k, flags.offline_restart, err))
         return false;
@@ -837,7 +839,7 @@ int main(int argc, char **argv)
         log_error("Bad configuration", "err", error_message(err));
         return 2;
     }
-    if (!tls_policy_validate(&err) || !run_kubelet(&err)) {
+    if (!features_configure(&err) || !tls_policy_validate(&err) || !run_kubelet(&err)) {
         if (flags.try_pod)
             fprintf(stderr, "%.*s\n", (int)strcspn(error_message(err), "\n"), error_message(err));
         else

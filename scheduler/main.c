@@ -11,6 +11,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/json/json_arena.h"
+#include "common/program/features.h"
 #include "common/program/validate_only.h"
 #include "common/trace/span_export.h"
 #include "common/tls/tls_policy.h"
@@ -66,6 +67,7 @@ static const struct flag flags[] = {
     FLAG_FLOW,
     FLAG_VALIDATE_ONLY,
     TLS_POLICY_FLAGS,
+    FEATURE_FLAGS,
     FLAGS_MEANINGLESS_EVERYWHERE,
     FLAGS_MEANINGLESS_FOR_CLIENTS,
     {"write-config-to", FLAG_MEANINGLESS, NULL, NULL},
@@ -139,7 +141,8 @@ static struct config *configure(int argc, char **argv, struct error **err)
     options.lease_name = mem_strdup("kube-scheduler");
     options.lease_ns = mem_strdup("kube-system");
     if (!component_parse_flags(argc, argv, flags, "The Kubernetes scheduler assigns Pods to Nodes.",
-                               err))
+                               err) ||
+        !features_configure(err))
         return NULL;
     struct config *config = read_config(err);
     if (!config)

@@ -9,7 +9,9 @@
 
 /* Does an applied document follow its schema? False with 500 and structured-merge-diff's text:
  * fields that are not declared, values of another type, list items with one key. */
-bool typed_check(const struct schema_type *type, const cJSON *object, struct error **err);
+/* With this_version, it also refuses the fields that the emulated version lacks. */
+bool typed_check(const struct schema_type *type, const cJSON *object, bool this_version,
+                 struct error **err);
 /* The same mistakes as text, which the caller frees; NULL when there are none. */
 char *typed_mistakes(const struct schema_type *type, const cJSON *object);
 /* Appends the paths of the lists, maps and structs in an object that are replaced as a whole,

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/apply/typed.h"
 #include "apiserver/patch/go_value.h"
+#include "apiserver/schema/versioned.h"
 #include "common/base/buf.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -16,6 +17,7 @@ struct place {
 };
 
 struct check {
+    bool this_version; /* fields of other versions than the emulated one are not declared */
     struct buf errors; /* "\n  <path>: <what>" each */
     int count;
     bool custom; /* fields of a custom resource's own */
@@ -249,7 +251,7 @@ static void check_message(struct check *c, const struct schema_type *t, const cJ
         const struct schema_field *f = schema_field(t, m->string);
         cleanup_free char *text = mem_printf(".%s", m->string);
         const struct place at = {p, text};
-        if (f)
+        if (f && (!c->this_version || schema_field_exists(f)))
             check_field(c, f, m, &at);
         else if (t->flags & SCHEMA_IS_KIND && (!strcmp(m->string, "apiVersion") || !strcmp(m->string, "kind")))
             check_value(c, &(const struct schema_field){.value = SCHEMA_STRING}, m, &at);
@@ -258,9 +260,9 @@ static void check_message(struct check *c, const struct schema_type *t, const cJ
     }
 }
 
-char *typed_mistakes(const struct schema_type *type, const cJSON *object)
+static char *find_mistakes(const struct schema_type *type, const cJSON *object, bool this_version)
 {
-    struct check c = {.custom = type->flags & SCHEMA_IS_CUSTOM};
+    struct check c = {.custom = type->flags & SCHEMA_IS_CUSTOM, .this_version = this_version};
     check_message(&c, type, object, NULL);
     const char *text = buf_str(&c.errors);
     char *mistakes = c.count > 1 ? mem_printf("errors:%s", text) : c.count ? mem_strdup(text + 3) : NULL;
@@ -268,9 +270,14 @@ char *typed_mistakes(const struct schema_type *type, const cJSON *object)
     return mistakes;
 }
 
-bool typed_check(const struct schema_type *type, const cJSON *object, struct error **err)
+char *typed_mistakes(const struct schema_type *type, const cJSON *object)
 {
-    cleanup_free char *mistakes = typed_mistakes(type, object);
+    return find_mistakes(type, object, false);
+}
+
+bool typed_check(const struct schema_type *type, const cJSON *object, bool this_version, struct error **err)
+{
+    cleanup_free char *mistakes = find_mistakes(type, object, this_version);
     if (mistakes)
         error_set(err, 500, "", "failed to create typed patch object (%s/%s; %s/%s, Kind=%s): %s",
                   json_str_or(object, "metadata.namespace", ""), json_str_or(object, "metadata.name", ""),

@@ -1,9 +1,9 @@
 #include "apiserver/kinds/builtin.h"
-#include "apiserver/object/resource.h"
+#include "apiserver/kinds/availability.h"
 
 #define REGISTER(list)                                                                             \
     extern struct resource *const kinds_##list[];                                                  \
-    resource_register(kinds_##list)
+    availability_register(kinds_##list)
 
 /* In the order of discovery. */
 void kinds_register(void)

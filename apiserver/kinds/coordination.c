@@ -15,16 +15,6 @@ static void row_lease(const cJSON *lease, cJSON *cells)
     cell_age(cells, json_str(lease, "metadata.creationTimestamp"));
 }
 
-/* Kubernetes drops the fields of coordinated leader election, whose feature gate is off. */
-static bool lease_prepare(cJSON *lease, const cJSON *old, const struct subresource *sub,
-                          struct error **err)
-{
-    (void)old, (void)sub, (void)err;
-    json_remove(lease, "spec.strategy");
-    json_remove(lease, "spec.preferredHolder");
-    return true;
-}
-
 static struct resource resource_leases = {
     .group = "coordination.k8s.io",
     .version = "v1",
@@ -39,7 +29,6 @@ static struct resource resource_leases = {
     .create_on_update = true,
     .needs_resource_version = true,
     .any_finalizers = true,
-    .prepare = lease_prepare,
 };
 
 struct resource *const kinds_coordination[] = {&resource_leases, NULL};

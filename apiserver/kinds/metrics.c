@@ -1,4 +1,4 @@
-/* metrics.k8s.io/v1beta1, which `kubectl top` and autoscalers read: nothing is stored, the kubelets
+/* metrics.k8s.io, which `kubectl top` and autoscalers read: nothing is stored, the kubelets
  * are asked when somebody asks us. A node whose kubelet does not answer in time has no metrics, as
  * when it has none yet.
  * https://kubernetes.io/docs/tasks/debug/debug-cluster/resource-metrics-pipeline/ */
@@ -110,7 +110,6 @@ static cJSON *new_object(const char *kind, const struct stored *s)
     char now[TIME_TEXT_MAX];
     cJSON *o = cJSON_CreateObject();
     json_set_str(o, "kind", kind);
-    json_set_str(o, "apiVersion", "metrics.k8s.io/v1beta1");
     json_set_str(o, "metadata.name", s->name);
     if (*s->ns)
         json_set_str(o, "metadata.namespace", s->ns);
@@ -304,15 +303,16 @@ static void metrics_read(struct write *w)
     ask_all(w, questions, count);
     cleanup_json cJSON *list = cJSON_CreateObject();
     json_set_str(list, "kind", is_pod ? "PodMetricsList" : "NodeMetricsList");
-    json_set_str(list, "apiVersion", "metrics.k8s.io/v1beta1");
+    cleanup_free char *api_version = group_version_text(w->r->group, w->r->version);
+    json_set_str(list, "apiVersion", api_version);
     json_ensure_object(list, "metadata");
     cJSON *items = json_ensure_array(list, "items");
     for (size_t i = 0; i < subjects.count; i++) {
         cJSON *o = metrics_of(&subjects.items[i], questions, count, is_pod);
-        if (o && !single) { /* the list says them */
+        if (o && single)
+            json_set_str(o, "apiVersion", api_version);
+        else if (o) /* the list says it */
             json_remove(o, "kind");
-            json_remove(o, "apiVersion");
-        }
         if (o)
             cJSON_AddItemToArray(items, o);
     }

@@ -15,18 +15,23 @@ static struct resource_list *builtin; /* never freed */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct resource_list *current; /* guarded by the mutex; held */
 
-void resource_register(struct resource *const *list)
+static void append_builtin(struct resource_list **list, const struct resource *r)
 {
-    for (size_t count = builtin ? builtin->count : 0; *list; list++) {
-        struct resource *r = *list;
-        r->type = schema_find(r->group, r->version, r->kind);
-        current = builtin =
-            mem_realloc(builtin, sizeof *builtin + (count + 1) * sizeof(struct resource *));
-        builtin->items[count++] = r;
-        builtin->builtin = builtin->count = count;
-        builtin->generation = builtin->unlisted = 0;
-        atomic_init(&builtin->holders, 2); /* this file, for ever, and `current` */
-    }
+    size_t count = *list ? (*list)->count : 0;
+    struct resource_list *l = *list =
+        mem_realloc(*list, sizeof *l + (count + 1) * sizeof(struct resource *));
+    l->items[count] = r;
+    l->builtin = l->count = count + 1;
+    l->generation = l->unlisted = 0;
+    atomic_init(&l->holders, 1);
+}
+
+void resource_register(struct resource *r)
+{
+    r->type = schema_find(r->group, r->version, r->kind);
+    append_builtin(&builtin, r);
+    if (!r->hidden)
+        append_builtin(&current, r);
 }
 
 const struct resource_list *resource_builtin(void)
@@ -130,7 +135,7 @@ const struct resource *resource_find_served(const char *group, const char *versi
 {
     const struct resource *r = resource_find(group, version, plural);
     if (r)
-        return r;
+        return r->hidden ? NULL : r;
     cleanup_resource_list const struct resource_list *all = resource_all();
     return resource_hold(find_by_plural(all, all->builtin, group, version, plural));
 }

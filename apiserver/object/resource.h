@@ -126,6 +126,7 @@ struct resource {
     void (*create)(struct write *w); /* the same for create (reviews, bindings) */
 
     const char *deprecation; /* a warning that goes with every answer, or NULL */
+    bool hidden;             /* is not served in this configuration (kinds/availability.h) */
     bool has_status;         /* status is written through /status only */
     bool defaults_stored;    /* earlier releases stored it without defaults that it gets now */
     bool escaped_like_go;    /* clients compare its bytes with what Go's JSON encoder writes */
@@ -182,9 +183,9 @@ const struct resource_list *resource_all(void);
 void resource_list_release(const struct resource_list *l);
 void resource_list_cleanup(const struct resource_list **l);
 #define cleanup_resource_list __attribute__((cleanup(resource_list_cleanup)))
-/* Adds built-in resources (the list ends with NULL), before any thread looks one up. */
-void resource_register(struct resource *const *list);
-/* The built-in resources alone; for ever. */
+/* Adds a built-in resource, before any thread looks one up. */
+void resource_register(struct resource *r);
+/* The built-in resources alone, hidden ones too; for ever. */
 const struct resource_list *resource_builtin(void);
 /* Replaces all custom resources; holds what is in the list, which is copied. Unlisted ones must
  * come last. */

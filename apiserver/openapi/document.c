@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/json/json_skim.h"
 #include "common/base/mem.h"
+#include "common/program/features.h"
 
 void document_free(struct document *d)
 {
@@ -49,7 +50,7 @@ void openapi_document(struct buf *out, bool v2, const char *group, const char *v
     json_key(w, "info");
     json_begin(w, '{');
     json_member(w, "title", "Kubernetes");
-    json_member(w, "version", KUBERNETES_VERSION);
+    json_member(w, "version", emulated_version());
     json_end(w, '}');
     json_key(w, "paths");
     json_begin(w, '{');

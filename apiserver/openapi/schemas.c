@@ -6,6 +6,7 @@
 #include <string.h>
 #include "apiserver/crd/custom.h"
 #include "apiserver/openapi/document.h"
+#include "apiserver/schema/versioned.h"
 #include "apiserver/structural/structural.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -413,7 +414,7 @@ static void add_type(struct document *d, const struct schema_type *t)
     json_member(w, "description", t->description);
     json_member(w, "type", "object");
     for (uint16_t i = 0; i < t->field_count; i++) {
-        if (!(t->fields[i].flags & SCHEMA_REQUIRED))
+        if (!schema_field_exists(&t->fields[i]) || !schema_field_published_as_required(&t->fields[i]))
             continue;
         if (!required) {
             json_key(w, "required");
@@ -430,6 +431,8 @@ static void add_type(struct document *d, const struct schema_type *t)
         if (kind)
             add_meta_property(d, "apiVersion", API_VERSION_TEXT);
         for (uint16_t i = 0; i < t->field_count; i++) {
+            if (!schema_field_exists(&t->fields[i]))
+                continue;
             json_key(w, t->fields[i].name);
             add_field(d, &t->fields[i]);
         }

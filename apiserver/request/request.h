@@ -79,6 +79,7 @@ struct api_request {
         *resource; /* of info.group/version/resource, held; NULL for other paths */
     const struct subresource *subresource; /* NULL when none */
     struct api_user user; /* set by auth_authenticate (strings malloc'd; freed by the core) */
+    bool sent_protobuf;   /* the body has been converted from it */
     struct api_accept accept;
     struct cJSON *warnings;    /* array of strings, or NULL */
     size_t warnings_length;    /* in characters, if long ones are cut */
@@ -102,7 +103,8 @@ struct write {
     const struct resource *stored; /* whose form the storage knows: r, or r->stored_as */
     const char *ns, *name, *sub;   /* "" when absent */
     bool dry_run;
-    bool applied; /* server-side apply: the object brings its managedFields */
+    const cJSON *configuration; /* what an apply has sent; NULL in other writes */
+    bool applied;               /* server-side apply: the object brings its managedFields */
     enum field_validation field_validation;
     const struct delete_options *deletion; /* while something is deleted */
 };

@@ -48,3 +48,8 @@ cJSON *schema_decode_body(const struct schema_type *t, const char *body, size_t 
 /* The same for a document that is parsed already; consumes nothing, changes object in place. */
 bool schema_decode_object(const struct schema_type *t, cJSON *object, enum field_validation fv,
                           void (*warn)(void *ctx, const char *text), void *ctx, struct error **err);
+
+/* The last step of both: fails or warns about what strict decoding has found. */
+bool strict_errors_report(const struct schema_type *t, const struct strict_errors *strict,
+                          enum field_validation fv, void (*warn)(void *ctx, const char *text),
+                          void *ctx, struct error **err);

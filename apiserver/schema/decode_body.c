@@ -128,6 +128,20 @@ static bool check_kind(const struct schema_type *t, cJSON *o, const char *body, 
     return true;
 }
 
+bool strict_errors_report(const struct schema_type *t, const struct strict_errors *strict,
+                          enum field_validation fv, void (*warn)(void *, const char *), void *ctx,
+                          struct error **err)
+{
+    if (strict->count && fv == FIELD_VALIDATION_STRICT) {
+        cleanup_free char *text = strict_errors_text(strict);
+        bad_request(err, t->name, t, text);
+        return false;
+    }
+    for (size_t i = 0; warn && fv == FIELD_VALIDATION_WARN && i < strict->count; i++)
+        warn(ctx, strict->items[i]);
+    return true;
+}
+
 static bool decode_checked(const struct schema_type *t, cJSON *o, enum field_validation fv,
                            void (*warn)(void *, const char *), void *ctx, struct error **err)
 {
@@ -137,14 +151,7 @@ static bool decode_checked(const struct schema_type *t, cJSON *o, enum field_val
         bad_request(err, t->name, t, error_message(e));
         return false;
     }
-    if (strict.count && fv == FIELD_VALIDATION_STRICT) {
-        cleanup_free char *text = strict_errors_text(&strict);
-        bad_request(err, t->name, t, text);
-        return false;
-    }
-    for (size_t i = 0; warn && i < strict.count; i++)
-        warn(ctx, strict.items[i]);
-    return true;
+    return strict_errors_report(t, &strict, fv, warn, ctx, err);
 }
 
 bool schema_decode_object(const struct schema_type *t, cJSON *object, enum field_validation fv,

@@ -118,7 +118,11 @@ struct schema_field {
     uint8_t inlined[2];  /* protobuf numbers of the messages around it that JSON does not show,
                             outermost  first; 0 ends */
     uint8_t value, shape, list_type, patch, flags;
-    uint16_t rules; /* schema_rules_of() */
+    /* Overrides SCHEMA_REQUIRED in OpenAPI: 36 is from 1.36 on, and -36 is up to 1.36. */
+    int8_t required_in;
+    uint16_t rules;       /* schema_rules_of() */
+    uint16_t gate;        /* an enum feature */
+    uint8_t since, until; /* the first and last minor version that has the field; 0: no bound */
 };
 struct schema_type {
     const char *group;   /* "" for core, "apps", "meta.k8s.io" */

@@ -1,6 +1,7 @@
 /* What mkschema's output gives to schema.c. */
 #pragma once
 #include "apiserver/schema/schema.h"
+#include "common/program/features.h"
 
 /* Sorted by group, version, name. */
 extern const struct schema_type *const schema_types;

@@ -154,6 +154,7 @@ static bool translate_body(struct api_request *req, struct error **err)
         return false;
     char *text = json_text(object);
     httpd_replace_body(req->http, text, strlen(text), "application/json");
+    req->sent_protobuf = true;
     return true;
 }
 

@@ -14,6 +14,7 @@
 #include "common/base/sort.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 
 static struct metric *requests, *durations, *objects, *revision, *watchers, *under_way;
 static struct metric *sli_durations, *terminations, *certificate_lives;
@@ -229,9 +230,11 @@ static void reply_version(struct server_request *q)
 {
     /* Build metadata, not a pre-release: charts ask for ">= 1.2x". */
     char *text = mem_printf(
-        "{\"major\":\"1\",\"minor\":\"" KUBERNETES_MINOR "\",\"gitVersion\":\"" KUBERNETES_VERSION "+%s\","
+        "{\"major\":\"1\",\"minor\":\"%d\",\"emulationMajor\":\"1\",\"emulationMinor\":\"%d\","
+        "\"minCompatibilityMajor\":\"1\",\"minCompatibilityMinor\":\"%d\",\"gitVersion\":\"%s+%s\","
         "\"gitCommit\":\"\",\"gitTreeState\":\"clean\",\"buildDate\":\"1970-01-01T00:00:00Z\","
         "\"goVersion\":\"\",\"compiler\":\"gcc\",\"platform\":\"linux/" ARCHITECTURE "\"}",
+        emulated_minor(), emulated_minor(), emulated_minor() - 1, emulated_version(),
         strchr(SKIFF_VERSION, '-') + 1);
     reply_text(&q->pub, 200, text, strlen(text));
     request_done(q);

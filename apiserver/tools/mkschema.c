@@ -15,16 +15,17 @@ struct rules {
     bool above, names_list;
 };
 struct field {
-    char *name, *ref, *description, *list_keys, *merge_key, *default_value, *go_type;
+    char *name, *ref, *description, *list_keys, *merge_key, *default_value, *go_type, *gate;
     const char *value, *shape, *list_type;
     int number, inlined[2];
     bool required, keep_zero, by_value, always, omit_empty, inline_it, unjudged;
-    int patch;
+    int patch, since, until, required_in;
     int line, position;
     struct rules rules;
 };
 struct type {
     char *group, *version, *package, *name, *description, *file;
+    char *base; /* the version from which its file inherits types, or NULL */
     struct field *fields;
     int count;
     bool kind, atomic, judged;
@@ -33,6 +34,8 @@ struct type {
 };
 static struct type *types;
 static int type_count;
+static struct type *inherited; /* the kinds that "inherit" lines name */
+static int inherited_count;
 
 static void die(const char *file, int line, const char *fmt, ...)
 {
@@ -166,6 +169,14 @@ static bool parse_rule(struct rules *r, char *word)
     return found;
 }
 
+/* The minor number of "1.36". */
+static int parse_minor(const char *text, const char *file, int line)
+{
+    if (strncmp(text, "1.", 2) || atoi(text + 2) < 1)
+        die(file, line, "\"%s\" is not a version such as 1.36", text);
+    return atoi(text + 2);
+}
+
 static void parse_attribute(struct field *f, char *word, const char *file, int line)
 {
     char *eq = strchr(word, '=');
@@ -200,6 +211,16 @@ static void parse_attribute(struct field *f, char *word, const char *file, int l
         f->default_value = copy(v);
     else if (!strncmp(word, "go=", 3))
         f->go_type = copy(v);
+    else if (!strncmp(word, "gate=", 5))
+        f->gate = copy(v);
+    else if (!strncmp(word, "since=", 6))
+        f->since = parse_minor(v, file, line);
+    else if (!strncmp(word, "until=", 6))
+        f->until = parse_minor(v, file, line);
+    else if (!strncmp(word, "required-in=", 12))
+        f->required_in = !strcmp(v, "none") ? -1
+                         : *v == '-'        ? -parse_minor(v + 1, file, line)
+                                            : parse_minor(v, file, line);
     else if (!parse_rule(&f->rules, word))
         die(file, line, "unknown attribute \"%s\"", word);
 }
@@ -209,7 +230,7 @@ static void read_file(const char *file)
     FILE *in = fopen(file, "r");
     if (!in)
         die(file, 0, "cannot open");
-    char *text = NULL, *group = NULL, *version = NULL, *package = NULL;
+    char *text = NULL, *group = NULL, *version = NULL, *package = NULL, *base = NULL;
     size_t cap = 0;
     int line = 0;
     struct type *t = NULL;
@@ -235,6 +256,13 @@ static void read_file(const char *file)
                 version = copy(name);
             } else if (!strcmp(word, "package")) {
                 package = copy(name);
+            } else if (!strcmp(word, "inherit") && group && version && package) {
+                base = copy(name);
+                while ((name = next_word(&save))) {
+                    inherited = grow(inherited, sizeof *inherited * (size_t)(inherited_count + 1));
+                    inherited[inherited_count++] = (struct type){group, version, package, copy(name),
+                                                                 .file = copy(file), .base = base, .line = line};
+                }
             } else if (!strcmp(word, "kind") || !strcmp(word, "type")) {
                 if (!group || !version || !package)
                     die(file, line, "group, version and package must come first");
@@ -246,6 +274,7 @@ static void read_file(const char *file)
                                    .name = copy(name),
                                    .description = description ? copy(description) : NULL,
                                    .file = copy(file),
+                                   .base = base,
                                    .kind = word[0] == 'k',
                                    .line = line};
                 while ((word = next_word(&save)))
@@ -297,6 +326,37 @@ static int find_type(const struct type *from, const char *ref)
             !strcmp(types[i].name, name))
             return i;
     return -1;
+}
+
+/* Gives the version of `heir` a copy of a type of its base version, unless it has its own. */
+static void inherit_type(struct type heir, const char *name)
+{
+    if (find_type(&heir, name) >= 0)
+        return;
+    int original = find_type(&(struct type){.group = heir.group, .version = heir.base}, name);
+    if (original < 0)
+        die(heir.file, heir.line, "no such type \"%s\" in %s", name, heir.base);
+    types = grow(types, sizeof *types * (size_t)(type_count + 1));
+    struct type *t = &types[type_count++];
+    *t = types[original];
+    t->version = heir.version, t->package = heir.package, t->base = heir.base;
+    t->fields = grow(NULL, sizeof *t->fields * (size_t)(t->count + 1));
+    for (int k = 0; k < t->count; k++)
+        t->fields[k] = types[original].fields[k];
+}
+
+/* The inherited kinds, their lists, and all types that these refer to. */
+static void inherit_types(void)
+{
+    for (int i = 0; i < inherited_count; i++) {
+        char list[128];
+        snprintf(list, sizeof list, "%sList", inherited[i].name);
+        inherit_type(inherited[i], list);
+    }
+    for (int i = 0; i < type_count; i++)
+        for (int k = 0; types[i].base && k < types[i].count; k++)
+            if (types[i].fields[k].ref)
+                inherit_type(types[i], types[i].fields[k].ref);
 }
 
 static int by_gvn(const void *a, const void *b)
@@ -494,10 +554,11 @@ static void print_field(FILE *out, const struct type *t, const struct field *f)
     }
     bool is_struct = !strcmp(f->value, "SCHEMA_MESSAGE") && !strcmp(f->shape, "SCHEMA_ONE");
     bool always = f->always || (is_struct ? f->by_value : f->required && !f->omit_empty);
-    fprintf(out, "%d, {%d, %d}, %s, %s, %s, %d, %d, %d},\n", f->number, f->inlined[0], f->inlined[1], f->value,
+    fprintf(out, "%d, {%d, %d}, %s, %s, %s, %d, %d, %d, %d, FEATURE_%s, %d, %d},\n",
+            f->number, f->inlined[0], f->inlined[1], f->value,
             f->shape, f->list_type, f->patch,
             (f->required ? 1 : 0) | (f->keep_zero ? 2 : 0) | (f->by_value ? 4 : 0) | (always ? 32 : 0),
-            rule_number(&f->rules));
+            f->required_in, rule_number(&f->rules), f->gate ? f->gate : "NONE", f->since, f->until);
 }
 
 static void print_fields(FILE *out)
@@ -581,6 +642,7 @@ int main(int argc, char **argv)
     }
     for (int i = 2; i < argc; i++)
         read_file(argv[i]);
+    inherit_types();
     qsort(types, (size_t)type_count, sizeof *types, by_gvn);
     rule_number(&(struct rules){0}); /* the first one: none */
     for (int i = 0; i < type_count; i++)

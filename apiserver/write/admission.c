@@ -5,6 +5,7 @@
 #include "apiserver/request/query.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/validation/pod_warnings.h"
+#include "apiserver/write/gated_fields.h"
 #include "apiserver/write/inactive_fields.h"
 #include "apiserver/write/write.h"
 #include "common/json/json.h"
@@ -152,6 +153,7 @@ void write_warn(const struct write *w, const cJSON *object, const cJSON *old)
     if (*w->sub)
         return;
     warn_of_pod(w, object, old);
+    gated_fields_warn(w, object, old);
     inactive_fields_warn(w->r, object, old, api_warn_fn, w->req);
     if (w->r->warnings)
         w->r->warnings(object, old, api_warn_fn, w->req);

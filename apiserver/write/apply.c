@@ -112,7 +112,7 @@ static cJSON *read_applied(struct write *w, const struct schema_type *type, stru
     cleanup_json cJSON *copy = json_dup(applied);
     if (!json_str(copy, "metadata.namespace") && w->r->namespaced)
         json_set_str(copy, "metadata.namespace", w->ns);
-    if (!typed_check(type, copy, err))
+    if (!typed_check(type, copy, false, err))
         return NULL;
     if (schema_is_custom(type)) /* its own fields are decoded after the merge */
         json_keep_only(copy, (const char *const[]){"apiVersion", "kind", "metadata", NULL});
@@ -168,6 +168,7 @@ void write_apply(struct write *w, const struct object_view *view)
         cJSON_Delete(applied);
         applied = of_object;
     }
+    w->configuration = applied;
     struct application a = {
         .applied = applied, .who = &who, .force = query_bool(w->req->http, "force")};
     struct update u = {.w = w,

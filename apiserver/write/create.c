@@ -7,7 +7,7 @@
 #include "apiserver/apply/managed.h"
 #include "apiserver/auth/rbac.h"
 #include "apiserver/object/defaults.h"
-#include "apiserver/write/inactive_fields.h"
+#include "apiserver/write/gated_fields.h"
 #include "apiserver/write/write.h"
 #include "common/json/json_limits.h"
 #include "common/base/mem.h"
@@ -104,7 +104,7 @@ static bool add_server_fields(struct write *w, cJSON *object, struct error **err
 {
     if (w->r->complete)
         w->r->complete(w->req, object);
-    inactive_fields_drop(w->r, object, NULL);
+    gated_fields_drop(w, object, NULL);
     return !w->r->prepare || w->r->prepare(object, NULL, NULL, err);
 }
 
@@ -113,7 +113,7 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
                                struct error **err)
 {
     cJSON *object = a->object;
-    if (!meta_check_namespace(w, object, err))
+    if (!gated_fields_check_version(w, object, NULL, err) || !meta_check_namespace(w, object, err))
         return false;
     if (w->r->origin && w->r->origin->terminating) {
         api_error_forbidden(err, w->r, json_str_or(object, "metadata.name", ""),

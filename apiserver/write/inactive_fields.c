@@ -7,7 +7,6 @@
 #include "common/base/mem.h"
 
 #define POD_SPEC  "PodSpec"
-#define DROPPED   NULL
 #define SELINUX   "Skiff's kubelet does not apply SELinux labels"
 #define MOUNT     "Skiff's kubelet cannot mount this type of volume; use a CSI driver"
 #define SCHEDULER "Skiff's scheduler ignores this field"
@@ -23,9 +22,6 @@ static const struct inactive_field {
     const char *names;  /* joined by commas */
     const char *warning;
 } inactive_fields[] = {
-    {POD_SPEC, "", "schedulingGroup", DROPPED},
-    {POD_SPEC, "containers.*.lifecycle", "stopSignal", DROPPED},
-    {POD_SPEC, "initContainers.*.lifecycle", "stopSignal", DROPPED},
     {POD_SPEC, "securityContext", "seLinuxOptions,seLinuxChangePolicy", SELINUX},
     {POD_SPEC, "containers.*.securityContext", "seLinuxOptions", SELINUX},
     {POD_SPEC, "initContainers.*.securityContext", "seLinuxOptions", SELINUX},
@@ -34,15 +30,11 @@ static const struct inactive_field {
     {"CSIDriver", "spec", "preventPodSchedulingIfMissing", SCHEDULER},
     {"CSIDriver", "spec", "seLinuxMount,nodeAllocatableUpdatePeriodSeconds", NO_EFFECT},
     {"DeviceClass", "spec", "extendedResourceName", SCHEDULER},
-    {"ResourceSlice", "spec.devices.*", "nodeAllocatableResourceMappings", SCHEDULER},
-    {"ResourceSlice", "spec.devices.*.attributes.*", "bools,ints,strings,versions", SCHEDULER},
-    {"Lease", "spec", "preferredHolder,strategy", NO_EFFECT},
 };
 
 struct search {
     const struct inactive_field *field;
     const char *name; /* of the last one that was found */
-    bool drop;
 };
 
 /* Charts write empty values, and the API's defaults write false. */
@@ -52,20 +44,15 @@ static bool asks_for_something(const cJSON *value)
            (!(cJSON_IsObject(value) || cJSON_IsArray(value)) || value->child);
 }
 
-static void search_holder(cJSON *holder, struct search *search)
+static void search_holder(const cJSON *holder, struct search *search)
 {
-    for (cJSON *member = cJSON_IsObject(holder) ? holder->child : NULL, *next; member;
-         member = next) {
-        next = member->next;
-        if (!one_of(member->string, search->field->names) || !asks_for_something(member))
-            continue;
-        search->name = search->drop ? "" : member->string;
-        if (search->drop)
-            cJSON_Delete(cJSON_DetachItemViaPointer(holder, member));
-    }
+    for (const cJSON *member = cJSON_IsObject(holder) ? holder->child : NULL; member;
+         member = member->next)
+        if (one_of(member->string, search->field->names) && asks_for_something(member))
+            search->name = member->string;
 }
 
-static void search_path(cJSON *value, const char *path, struct search *search)
+static void search_path(const cJSON *value, const char *path, struct search *search)
 {
     if (!*path) {
         search_holder(value, search);
@@ -81,9 +68,9 @@ static void search_path(cJSON *value, const char *path, struct search *search)
 
 /* The name of a field of this row that the object uses, or NULL. */
 static const char *find_field(const struct resource *resource, const struct inactive_field *field,
-                              const cJSON *object, bool drop)
+                              const cJSON *object)
 {
-    struct search search = {.field = field, .drop = drop};
+    struct search search = {.field = field};
     if (strcmp(field->kind, POD_SPEC) == 0) {
         if (!resource->pod_template)
             return NULL;
@@ -92,15 +79,8 @@ static const char *find_field(const struct resource *resource, const struct inac
     } else if (resource->origin || strcmp(field->kind, resource->kind) != 0) {
         return NULL;
     }
-    search_path((cJSON *)object, field->holder, &search);
+    search_path(object, field->holder, &search);
     return search.name;
-}
-
-void inactive_fields_drop(const struct resource *resource, cJSON *object, const cJSON *old)
-{
-    for (size_t i = 0; i < ARRAY_LEN(inactive_fields); i++)
-        if (!inactive_fields[i].warning && !find_field(resource, &inactive_fields[i], old, false))
-            find_field(resource, &inactive_fields[i], object, true);
 }
 
 void inactive_fields_warn(const struct resource *resource, const cJSON *object, const cJSON *old,
@@ -108,8 +88,8 @@ void inactive_fields_warn(const struct resource *resource, const cJSON *object, 
 {
     for (size_t i = 0; i < ARRAY_LEN(inactive_fields); i++) {
         const struct inactive_field *field = &inactive_fields[i];
-        const char *name = field->warning ? find_field(resource, field, object, false) : NULL;
-        if (!name || find_field(resource, field, old, false))
+        const char *name = find_field(resource, field, object);
+        if (!name || find_field(resource, field, old))
             continue;
         cleanup_buf struct buf text = {0};
         if (strcmp(field->kind, POD_SPEC) == 0)

@@ -14,7 +14,7 @@
 #include "apiserver/schema/schema.h"
 #include "apiserver/storage/shown.h"
 #include "apiserver/structural/custom.h"
-#include "apiserver/write/inactive_fields.h"
+#include "apiserver/write/gated_fields.h"
 #include "apiserver/write/write.h"
 #include "common/json/json_limits.h"
 #include "common/base/mem.h"
@@ -102,7 +102,7 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, s
     if (r->complete)
         r->complete(w->req, object);
     const struct subresource *sub = resource_subresource(r, u->sub);
-    inactive_fields_drop(r, object, old);
+    gated_fields_drop(w, object, old);
     if (r->prepare && !r->prepare(object, old, sub, err))
         return false;
     if (!subresource_is_status(sub))
@@ -149,7 +149,7 @@ static cJSON *attempt_update(void *userdata, cJSON *current, const struct stored
         return NULL;
     empty_fields_drop_nulls(r->type, made);
     cleanup_json cJSON *object = u->make(u, old, err);
-    if (!object)
+    if (!object || !gated_fields_check_version(w, object, old, err))
         return NULL;
     /* What a custom resource keeps of the old object gets no defaults of the requested version. */
     if (schema_is_custom(r->type) && !u->view)

@@ -32,15 +32,15 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
                            struct error **err);
 
 /* Rows for a component's table: what all of Kubernetes' components know and none of ours needs. */
-#define FLAGS_MEANINGLESS_EVERYWHERE                                                                                             \
-    {"profiling,contention-profiling,alsologtostderr,logtostderr,add-dir-header,one-output,skip-headers,skip-log-headers,"       \
-     "log-json-split-stream,log-text-split-stream,emulation-forward-compatible,runtime-config-emulation-forward-compatible",     \
-     FLAG_MEANINGLESS_BOOL, NULL, NULL},                                                                                         \
-    {                                                                                                                            \
-        "feature-gates,emulated-version,min-compatibility-version,logging-format,log-flush-frequency,log-json-info-buffer-size," \
-        "log-text-info-buffer-size,log-dir,log-file,log-file-max-size,log-backtrace-at,stderrthreshold,vmodule,"                 \
-        "show-hidden-metrics-for-version,disabled-metrics,allow-metric-labels,allow-metric-labels-manifest",                     \
-            FLAG_MEANINGLESS, NULL, NULL                                                                                         \
+#define FLAGS_MEANINGLESS_EVERYWHERE                                                                                         \
+    {"profiling,contention-profiling,alsologtostderr,logtostderr,add-dir-header,one-output,skip-headers,skip-log-headers,"   \
+     "log-json-split-stream,log-text-split-stream,emulation-forward-compatible,runtime-config-emulation-forward-compatible", \
+     FLAG_MEANINGLESS_BOOL, NULL, NULL},                                                                                     \
+    {                                                                                                                        \
+        "min-compatibility-version,logging-format,log-flush-frequency,log-json-info-buffer-size,"                            \
+        "log-text-info-buffer-size,log-dir,log-file,log-file-max-size,log-backtrace-at,stderrthreshold,vmodule,"             \
+        "show-hidden-metrics-for-version,disabled-metrics,allow-metric-labels,allow-metric-labels-manifest",                 \
+            FLAG_MEANINGLESS, NULL, NULL                                                                                     \
     }
 /* The same for those that are clients of the API and serve /metrics. */
 #define FLAGS_MEANINGLESS_FOR_CLIENTS                                                                                              \

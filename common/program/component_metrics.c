@@ -15,6 +15,7 @@
 #include <unistd.h>
 #include "common/base/architecture.h"
 #include "common/base/mem.h"
+#include "common/program/features.h"
 #include "common/program/metrics_refresh.h"
 
 struct series {
@@ -265,9 +266,11 @@ static void render_process(struct buf *out)
 
 void metrics_add_build_info(void)
 {
+    cleanup_free char *labels =
+        mem_printf("1\x1f%d\x1f" SKIFF_VERSION "\x1fgcc\x1flinux/" ARCHITECTURE, emulated_minor());
     metric_set(metric_new(METRIC_GAUGE, "kubernetes_build_info", "The version of this component, in labels.",
                           "major,minor,git_version,compiler,platform", NULL),
-               "1\x1f" KUBERNETES_MINOR "\x1f" SKIFF_VERSION "\x1fgcc\x1flinux/" ARCHITECTURE, 1);
+               labels, 1);
 }
 
 void metrics_render_health(struct buf *out, bool ready)
@@ -306,6 +309,7 @@ static void refresh_metrics(void)
 
 void metrics_render(struct buf *out)
 {
+    features_write_metrics(out);
     static const char *const types[] = {"counter", "gauge", "histogram"};
     refresh_metrics();
     pthread_mutex_lock(&registry_lock);

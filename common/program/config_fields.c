@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/json/yaml.h"
+#include "common/program/features.h"
 #include "common/program/validate_only.h"
 
 static const char *const go_types[] = {"string",
@@ -19,7 +20,8 @@ static const char *const go_types[] = {"string",
                                        "map[string]string",
                                        "map[string]string",
                                        "[]v1beta1.ShutdownGracePeriodByPodPriority",
-                                       "[]v1.Taint"};
+                                       "[]v1.Taint",
+                                       "map[string]bool"};
 
 /* --- values as flags have them --- */
 
@@ -44,15 +46,18 @@ static bool join(const struct config_format *format, const cJSON *v, const struc
     const cJSON *m;
     bool map = f->kind != CONFIG_LIST;
     cJSON_ArrayForEach (m, v) {
-        if (!cJSON_IsString(m)) {
-            wrong_type(format, m, f->path, "string", err);
+        bool gate = f->kind == CONFIG_GATES;
+        if (gate ? !cJSON_IsBool(m) : !cJSON_IsString(m)) {
+            wrong_type(format, m, f->path, gate ? "bool" : "string", err);
             return false;
         }
         buf_printf(out, "%s%s%s%s", out->len ? "," : "", map ? m->string : "",
                    !map                           ? ""
                    : f->kind == CONFIG_THRESHOLDS ? "<"
                                                   : "=",
-                   m->valuestring);
+                   !gate             ? m->valuestring
+                   : cJSON_IsTrue(m) ? "true"
+                                     : "false");
     }
     return true;
 }
@@ -166,6 +171,11 @@ static bool set_flag_from_field(const struct config_format *format, const cJSON 
         return false;
     if (means_default(f, buf_str(&text)))
         return true;
+    if (f->kind == CONFIG_GATES) {
+        free(feature_flags.gates_of_file);
+        feature_flags.gates_of_file = buf_take(&text);
+        return true;
+    }
     if (validate_only)
         warn_of_limited_effect(format, f, buf_str(&text), argc, argv);
     if (component_flag_given(argc, argv, f->flag))

@@ -13,7 +13,8 @@ enum config_value {
     CONFIG_AMOUNTS,    /* {cpu: 100m} is "cpu=100m" */
     CONFIG_THRESHOLDS, /* {memory.available: 1Gi} is "memory.available<1Gi" */
     CONFIG_PRIORITIES, /* [{priority: 0, shutdownGracePeriodSeconds: 9}] is "0=9s" */
-    CONFIG_TAINTS      /* [{key: a, value: b, effect: NoSchedule}] is "a=b:NoSchedule" */
+    CONFIG_TAINTS,     /* [{key: a, value: b, effect: NoSchedule}] is "a=b:NoSchedule" */
+    CONFIG_GATES       /* {A: true} is "A=true"; the flag overrides only the gates that it names */
 };
 
 struct config_field {

@@ -5,6 +5,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/quantity.h"
+#include "common/program/features.h"
 #include "kubelet/cgroup/usage.h"
 #include "kubelet/node/node.h"
 #include <dirent.h>
@@ -158,7 +159,7 @@ void node_set_facts(cJSON *status, const struct node_facts *f, const struct node
     json_set_str(info, "kernelVersion", u.release);
     json_set_str(info, "osImage", image);
     json_set_str(info, "containerRuntimeVersion", c->runtime);
-    json_set_str(info, "kubeletVersion", KUBERNETES_VERSION);
+    json_set_str(info, "kubeletVersion", emulated_version());
     json_set_str(info, "kubeProxyVersion", "");
     json_set_str(info, "operatingSystem", "linux");
     json_set_str(info, "architecture", strcmp(u.machine, "x86_64") == 0    ? "amd64"

@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include "common/program/component.h"
 #include "common/base/mem.h"
+#include "common/program/features.h"
 #include "kubelet/kubelet.h"
 #include "kubelet/stats/metric.h"
 #include "kubelet/stats/stats.h"
@@ -378,7 +379,7 @@ void stats_write_cadvisor_metrics(struct kubelet *k, const struct node_stats *s,
     metric_head(out, "cadvisor_version_info", "gauge",
                 "The version of the kubelet and of the kernel.");
     buf_printf(out, "cadvisor_version_info{cadvisorVersion=\"\",kubeletVersion=\"%s\"} 1\n",
-               KUBERNETES_VERSION);
+               emulated_version());
     for (size_t i = 0; i < ARRAY_LEN(metrics); i++) {
         if (*metrics[i].help) /* a second one of the name has none */
             metric_head(out, metrics[i].name, metrics[i].type, metrics[i].help);

@@ -39,7 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_json cJSON *there = decoded(t, (const char *)data + 1, (size_t)(line - data) - 1),
                        *updated = decoded(t, (const char *)line + 1, rest),
                        *applied = json_parse((const char *)line + 1, rest, NULL);
-    if (!there || !cJSON_IsObject(applied) || !typed_check(t, applied, NULL))
+    if (!there || !cJSON_IsObject(applied) || !typed_check(t, applied, false, NULL))
         return 0;
     cleanup_error struct error *err = NULL, *conflict = NULL;
     cleanup_json cJSON *live = managed_apply(t, NULL, there, &first, false, &err);

@@ -1,10 +1,9 @@
 #include "apiserver/kinds/certificates/versions.h"
+#include "apiserver/kinds/availability.h"
 
 cJSON *certificates_convert(const struct resource *resource, const cJSON *object)
 {
-    cJSON *copy = json_dup(object);
-    cleanup_free char *api_version = group_version_text(resource->group, resource->version);
-    json_map_set_str(copy, "apiVersion", api_version);
+    cJSON *copy = convert_api_version(resource, object);
     if (same_text(resource->version, "v1")) {
         json_remove(copy, "spec.pkixPublicKey");
         json_remove(copy, "spec.proofOfPossession");

@@ -349,7 +349,7 @@ START_TEST(test_check)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         cleanup_json cJSON *object = parse(cases[i].object);
         cleanup_error struct error *err = NULL;
-        ck_assert_msg(typed_check(deployment(), object, &err) == !*cases[i].why, "%s", cases[i].object);
+        ck_assert_msg(typed_check(deployment(), object, false, &err) == !*cases[i].why, "%s", cases[i].object);
         ck_assert_str_eq(err ? error_message(err) : "", cases[i].why);
     }
 }

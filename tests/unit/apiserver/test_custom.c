@@ -410,7 +410,7 @@ START_TEST(test_apply_nested_lists)
     check_json(as_before, "{'m':{'k':[{'name':'a','v':1}]}}");
     cleanup_json cJSON *twice = parse("{'kind':'X','m':{'k':[{'name':'a'},{'name':'a'}]}}");
     cleanup_error struct error *err = NULL;
-    ck_assert(!typed_check(t, twice, &err));
+    ck_assert(!typed_check(t, twice, false, &err));
     ck_assert_str_eq(error_message(err), "failed to create typed patch object (/; e.org/v1, Kind=X): "
                                          ".m.k: duplicate entries for key [name=\"a\"]");
     custom_release(c);
@@ -434,18 +434,18 @@ START_TEST(test_apply_without_schema)
     cleanup_json cJSON *shown = fieldset_to_json(fields);
     check_json(shown, "{'f:spec':{'f:any':{'f:a':{'.':{},'f:b':{}},'f:l':{}},'f:m':{'f:k':{}}}}");
     cleanup_error struct error *err = NULL;
-    ck_assert(typed_check(t, o, &err));
+    ck_assert(typed_check(t, o, false, &err));
     const char *embedded =
         "{'kind':'X','spec':{'pot':{'kind':'P','apiVersion':'v1','metadata':{'name':'p','foo':1},'apiversion':'v1'}}}";
     cleanup_json cJSON *wrong = parse(embedded);
-    ck_assert(!typed_check(t, wrong, &err));
+    ck_assert(!typed_check(t, wrong, false, &err));
     ck_assert_str_eq(error_message(err), "failed to create typed patch object (/; e.org/v1, Kind=X): errors:\n"
                                          "  .spec.pot.metadata.foo: field not declared in schema\n"
                                          "  .spec.pot.apiversion: field not declared in schema");
     error_cleanup(&err);
     err = NULL;
     cleanup_json cJSON *bad = parse("{'kind':'X','spec':{'no':1,'any':{'yes':1}}}");
-    ck_assert(!typed_check(t, bad, &err));
+    ck_assert(!typed_check(t, bad, false, &err));
     ck_assert_str_eq(error_message(err), "failed to create typed patch object (/; e.org/v1, "
                                          "Kind=X): .spec.no: field not declared in schema");
     custom_release(c);

@@ -1,0 +1,14 @@
+/* Which built-in resources are served, given the emulated version, the feature gates and
+ * --runtime-config. */
+#pragma once
+#include "apiserver/object/resource.h"
+
+/* Reads --runtime-config, which may be NULL. Call it after features_configure(). */
+bool availability_configure(const char *runtime_config, struct error **err);
+/* Registers these resources (ended by NULL) and their other versions, each served or hidden. */
+void availability_register(struct resource *const *list);
+/* After all are registered: warns about the entries of --runtime-config that have no effect. */
+void availability_warn(void);
+
+/* For from_stored and to_stored, between versions that differ only in their name. */
+cJSON *convert_api_version(const struct resource *to, const cJSON *object);
