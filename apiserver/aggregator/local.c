@@ -11,7 +11,7 @@
 #define MANAGED_LABEL    "kube-aggregator.kubernetes.io/automanaged"
 #define ALWAYS_AVAILABLE "Local APIServices are always available"
 
-static int local_group_priority(const char *group)
+int local_group_priority(const char *group)
 {
     static const struct {
         const char *group;

@@ -5,7 +5,7 @@
     extern struct resource *const kinds_##list[];                                                  \
     availability_register(kinds_##list)
 
-/* In the order of discovery. */
+/* Groups of equal priority appear in discovery in this order. */
 void kinds_register(void)
 {
     REGISTER(core_pod);

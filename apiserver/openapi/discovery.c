@@ -158,8 +158,11 @@ cJSON *discovery_resources(const char *group, const char *version)
 }
 
 /* --- aggregated --- */
-static cJSON *kind_json(const char *group, const char *version, const char *kind)
+/* For built-in resources, Kubernetes leaves out their own group and version. */
+static cJSON *kind_json(const struct resource *r, const char *group, const char *version, const char *kind)
 {
+    if (!r->origin && same_text(group, r->group) && same_text(version, r->version))
+        group = version = "";
     cJSON *o = cJSON_CreateObject();
     cJSON_AddStringToObject(o, "group", group);
     cJSON_AddStringToObject(o, "version", version);
@@ -171,7 +174,7 @@ static cJSON *resource_aggregated(const struct resource *r)
 {
     cJSON *o = cJSON_CreateObject();
     cJSON_AddStringToObject(o, "resource", r->plural);
-    cJSON_AddItemToObject(o, "responseKind", kind_json(r->group, r->version, r->kind));
+    cJSON_AddItemToObject(o, "responseKind", kind_json(r, r->group, r->version, r->kind));
     cJSON_AddStringToObject(o, "scope", r->namespaced ? "Namespaced" : "Cluster");
     cJSON_AddStringToObject(o, "singularResource", r->singular);
     cJSON_AddItemToObject(o, "verbs", listed_verbs(r));
@@ -185,7 +188,7 @@ static cJSON *resource_aggregated(const struct resource *r)
         subresource_kind(r, s, &group, &version, &kind);
         cJSON *sub = cJSON_CreateObject();
         cJSON_AddStringToObject(sub, "subresource", s->name);
-        cJSON_AddItemToObject(sub, "responseKind", kind_json(group, version, kind));
+        cJSON_AddItemToObject(sub, "responseKind", kind_json(r, group, version, kind));
         cJSON_AddItemToObject(sub, "verbs", verbs_json(s->verbs));
         if (!subs)
             subs = cJSON_AddArrayToObject(o, "subresources");
@@ -234,7 +237,6 @@ cJSON *discovery_aggregated(bool core, const char *version)
         cJSON *item = cJSON_CreateObject(), *meta = cJSON_AddObjectToObject(item, "metadata");
         if (*group)
             cJSON_AddStringToObject(meta, "name", group);
-        cJSON_AddNullToObject(meta, "creationTimestamp");
         cJSON *versions = cJSON_AddArrayToObject(item, "versions");
         for (size_t k = i, end = served_group_end(&all, i); k < end; k++) {
             const struct served_version *v = &all.items[k];

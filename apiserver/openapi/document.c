@@ -1,8 +1,8 @@
 #include "apiserver/openapi/document.h"
 #include <stdlib.h>
 #include <string.h>
-#include "apiserver/openapi/served_versions.h"
-#include "common/program/component.h"
+#include "apiserver/aggregator/remote.h"
+#include "apiserver/openapi/parameters.h"
 #include "common/json/json.h"
 #include "common/json/json_skim.h"
 #include "common/base/mem.h"
@@ -41,43 +41,57 @@ static void add_remote_members(struct json_writer *w, size_t begin, const char *
     }
 }
 
-void openapi_document(struct buf *out, bool v2, const char *group, const char *version)
+#define BEARER_TOKEN                                                                     \
+    "{\"BearerToken\":{\"description\":\"A bearer token\",\"type\":\"apiKey\",\"name\":" \
+    "\"authorization\",\"in\":\"header\"}}"
+
+static void add_local_sections(struct document *d)
 {
-    struct document d = {.w = {.out = out}, .all = resource_all(), .v2 = v2};
+    cleanup_json cJSON *sections = document_sections(d->all);
+    EACH (section, sections) {
+        cleanup_free char *path = mem_printf("/%s", section->string);
+        cleanup_remote struct remote_api *remote = remote_find(path);
+        if (!remote)
+            document_add_section(d, section->string);
+    }
+}
+
+static void add_merged(struct document *d, const char *key, void (*add_ours)(struct document *))
+{
+    json_begin_member(&d->w, key, '{');
+    size_t begin = d->w.out->len - 1;
+    add_ours(d);
+    add_remote_members(&d->w, begin, key);
+    json_end(&d->w, '}');
+}
+
+void openapi_document(struct buf *out, const char *section)
+{
+    struct document d = {.w = {.out = out}, .all = resource_all(), .v2 = !section};
     struct json_writer *w = &d.w;
+    cleanup_free char *info = mem_printf("{\"title\":\"Kubernetes\",\"version\":\"1.%d\"}", emulated_minor());
     json_begin(w, '{');
-    json_member(w, v2 ? "swagger" : "openapi", v2 ? "2.0" : "3.0.0");
-    json_key(w, "info");
-    json_begin(w, '{');
-    json_member(w, "title", "Kubernetes");
-    json_member(w, "version", emulated_version());
-    json_end(w, '}');
-    json_key(w, "paths");
-    json_begin(w, '{');
-    if (group) {
-        document_add_paths(&d, group, version);
+    json_member(w, d.v2 ? "swagger" : "openapi", d.v2 ? "2.0" : "3.0.0");
+    json_bare_member(w, "info", info);
+    if (d.v2) {
+        add_merged(&d, "paths", add_local_sections);
+        add_merged(&d, "definitions", document_add_schemas);
+        add_merged(&d, "parameters", document_define_parameters);
+        json_bare_member(w, "securityDefinitions", BEARER_TOKEN);
+        json_bare_member(w, "security", "[{\"BearerToken\":[]}]");
     } else {
-        size_t begin = out->len - 1;
-        cleanup_served_versions struct served_versions all = served_versions();
-        for (size_t i = 0; i < all.count; i++)
-            if (!all.items[i].remote)
-                document_add_paths(&d, all.items[i].group, all.items[i].version);
-        add_remote_members(w, begin, "paths");
-    }
-    json_end(w, '}');
-    json_key(w, v2 ? "definitions" : "components");
-    json_begin(w, '{');
-    if (!v2) {
-        json_key(w, "schemas");
-        json_begin(w, '{');
-    }
-    size_t begin = out->len - 1;
-    document_add_schemas(&d);
-    if (v2)
-        add_remote_members(w, begin, "definitions");
-    else
+        json_begin_member(w, "paths", '{');
+        document_add_section(&d, section);
         json_end(w, '}');
-    json_end(w, '}');
+        json_begin_member(w, "components", '{');
+        if (d.type_count) {
+            json_begin_member(w, "schemas", '{');
+            document_add_schemas(&d);
+            json_end(w, '}');
+        }
+        json_bare_member(w, "securitySchemes", BEARER_TOKEN);
+        json_end(w, '}');
+    }
     json_end(w, '}');
     document_free(&d);
 }

@@ -16,20 +16,24 @@ struct document {
     const struct schema_type **types;
     size_t type_count, written;
     struct strmap known;
-    unsigned specials; /* bits by enum schema_value of scalars that have a definition of their own,
-                          and the two below */
+    unsigned
+        specials; /* bits by enum schema_value of scalars that have a definition of their own */
 };
-enum { SPECIAL_PATCH = 30 };
 
-/* The document of one group and version (v3) or of all (v2, group NULL). Appends to out. */
-void openapi_document(struct buf *out, bool v2, const char *group, const char *version);
+/* "api/v1" or "apis/apps/v1"; with an empty version, "apis/apps". The caller frees. */
+char *document_name(const char *group, const char *version);
+/* An object with a null member for the name of each v3 document. The caller deletes it. */
+cJSON *document_sections(const struct resource_list *all);
+/* Appends the v3 document of one of these sections, or for NULL the v2 document of all. */
+void openapi_document(struct buf *out, const char *section);
 
-/* --- between document.c, schemas.c and paths.c --- */
+/* --- between the files that write a document --- */
 void document_add_ref(struct document *d, const struct schema_type *t); /* {"$ref": ...} */
-void document_add_special_ref(struct document *d, int special);
 void document_add_schemas(
     struct document *d); /* all that is referred to, members of an open object */
+void document_add_section(struct document *d, const char *name);
 void document_add_paths(struct document *d, const char *group, const char *version);
 void document_add_gvk(struct document *d, const char *group, const char *version,
                       const char *kind); /* {group, kind, version} */
+void document_add_gvks(struct document *d, const struct schema_type *t); /* all of a kind */
 void document_free(struct document *d);

@@ -165,7 +165,8 @@ static void encode_parameter(const cJSON *o, struct buf *out)
 
 static void encode_parameters_item(const cJSON *o, struct buf *out)
 {
-    add_message(out, 1, o, encode_parameter);
+    bool refers = json_get(o, "$ref"); /* a JsonReference begins like a Schema */
+    add_message(out, refers ? 2 : 1, o, refers ? encode_schema : encode_parameter);
 }
 
 static void encode_response(const cJSON *o, struct buf *out)
@@ -207,7 +208,7 @@ static void encode_path_item(const cJSON *o, struct buf *out)
     static const struct {
         int number;
         const char *method;
-    } methods[] = {{2, "get"}, {3, "put"}, {4, "post"}, {5, "delete"}, {8, "patch"}};
+    } methods[] = {{2, "get"}, {3, "put"}, {4, "post"}, {5, "delete"}, {6, "options"}, {7, "head"}, {8, "patch"}};
     for (size_t i = 0; i < ARRAY_LEN(methods); i++)
         add_message(out, methods[i].number, json_get(o, methods[i].method), encode_operation);
     add_parameters(out, 9, json_get(o, "parameters"));
@@ -216,6 +217,11 @@ static void encode_path_item(const cJSON *o, struct buf *out)
 static void encode_paths(const cJSON *o, struct buf *out)
 {
     add_all_named(out, 2, o, encode_path_item);
+}
+
+static void encode_parameter_definitions(const cJSON *o, struct buf *out)
+{
+    add_all_named(out, 1, o, encode_parameter);
 }
 
 static void encode_info(const cJSON *o, struct buf *out)
@@ -231,4 +237,5 @@ void gnostic_encode(const char *json, size_t len, struct buf *out)
     add_message(out, 2, json_get(o, "info"), encode_info);
     add_message(out, 8, json_get(o, "paths"), encode_paths);
     add_message(out, 9, json_get(o, "definitions"), encode_properties);
+    add_message(out, 10, json_get(o, "parameters"), encode_parameter_definitions);
 }

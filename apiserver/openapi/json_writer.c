@@ -1,5 +1,6 @@
 #include "apiserver/openapi/json_writer.h"
 #include <string.h>
+#include "common/base/mem.h"
 #include "common/json/json.h"
 
 static void separate(struct json_writer *w)
@@ -48,4 +49,29 @@ void json_member(struct json_writer *w, const char *key, const char *value)
         return;
     json_key(w, key);
     json_string(w, value);
+}
+
+void json_bare_member(struct json_writer *w, const char *key, const char *value)
+{
+    if (!value)
+        return;
+    json_key(w, key);
+    json_bare(w, value);
+}
+
+void json_list_member(struct json_writer *w, const char *key, const char *values)
+{
+    if (!values)
+        return;
+    json_begin_member(w, key, '[');
+    cleanup_free char *copy = mem_strdup(values);
+    for (char *rest = copy; rest;)
+        json_string(w, strsep(&rest, ","));
+    json_end(w, ']');
+}
+
+void json_begin_member(struct json_writer *w, const char *key, char bracket)
+{
+    json_key(w, key);
+    json_begin(w, bracket);
 }

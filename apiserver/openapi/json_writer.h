@@ -16,3 +16,7 @@ void json_bare(struct json_writer *w,
                const char *value); /* numbers, true, text that is JSON already */
 /* key and value; nothing when value is NULL. */
 void json_member(struct json_writer *w, const char *key, const char *value);
+/* The same for a bare value, and for strings that are joined by commas. */
+void json_bare_member(struct json_writer *w, const char *key, const char *value);
+void json_list_member(struct json_writer *w, const char *key, const char *values);
+void json_begin_member(struct json_writer *w, const char *key, char bracket);

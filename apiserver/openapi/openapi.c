@@ -18,12 +18,33 @@
 static struct {
     pthread_mutex_t lock;
     cJSON *hashes; /* object: "api/v1" -> hash */
+    struct strmap builtin; /* of the documents without custom resources, which never change */
     unsigned long generation; /* of the resources that they are of */
 } cache = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-static char *document_path(const struct resource *r)
+/* Call with the lock held. */
+static void refresh_hashes(const struct resource_list *all)
 {
-    return *r->group ? mem_printf("apis/%s/%s", r->group, r->version) : mem_printf("api/%s", r->version);
+    cleanup_strmap struct strmap custom = {0};
+    for (size_t i = all->builtin; i < all->count; i++) {
+        cleanup_free char *name = document_name(all->items[i]->group, all->items[i]->version);
+        strmap_add(&custom, name);
+    }
+    cJSON_Delete(cache.hashes);
+    cache.hashes = cJSON_CreateObject();
+    cache.generation = all->generation;
+    cleanup_json cJSON *sections = document_sections(all);
+    EACH (section, sections) {
+        void *own = NULL;
+        void **hash = strmap_has(&custom, section->string) ? &own : &strmap_at(&cache.builtin, section->string)->value;
+        if (!*hash) {
+            cleanup_buf struct buf b = {0};
+            openapi_document(&b, section->string);
+            *hash = document_hash(b.data, b.len);
+        }
+        cJSON_AddStringToObject(cache.hashes, section->string, *hash);
+        free(own);
+    }
 }
 
 /* A copy of the hashes. */
@@ -31,19 +52,8 @@ static cJSON *all_hashes(void)
 {
     cleanup_resource_list const struct resource_list *all = resource_all();
     pthread_mutex_lock(&cache.lock);
-    if (!cache.hashes || cache.generation != all->generation) {
-        cJSON_Delete(cache.hashes);
-        cache.hashes = cJSON_CreateObject();
-        cache.generation = all->generation;
-        for (size_t i = 0; i < all->count; i++) {
-            if (!group_version_first(all, i))
-                continue;
-            cleanup_buf struct buf b = {0};
-            openapi_document(&b, false, all->items[i]->group, all->items[i]->version);
-            cleanup_free char *path = document_path(all->items[i]), *hash = document_hash(b.data, b.len);
-            cJSON_AddStringToObject(cache.hashes, path, hash);
-        }
-    }
+    if (!cache.hashes || cache.generation != all->generation)
+        refresh_hashes(all);
     cJSON *copy = json_dup(cache.hashes);
     pthread_mutex_unlock(&cache.lock);
     return copy;
@@ -153,18 +163,11 @@ static bool serve_v3(struct api_request *req, const char *path)
         reply_large(req, "application/json", text, strlen(text), hash, asked && *asked);
         return true;
     }
-    cleanup_resource_list const struct resource_list *all = resource_all();
-    for (size_t i = 0; i < all->count; i++) {
-        cleanup_free char *own = document_path(all->items[i]);
-        if (strcmp(own, path) != 0)
-            continue;
-        struct buf b = {0};
-        openapi_document(&b, false, all->items[i]->group, all->items[i]->version);
-        size_t len = b.len;
-        reply_large(req, "application/json", buf_take(&b), len, hash, asked && *asked);
-        return true;
-    }
-    return false;
+    struct buf b = {0};
+    openapi_document(&b, path);
+    size_t len = b.len;
+    reply_large(req, "application/json", buf_take(&b), len, hash, asked && *asked);
+    return true;
 }
 
 static void serve_v2(struct api_request *req)
@@ -175,7 +178,7 @@ static void serve_v2(struct api_request *req)
     const char *proto = accept ? strstr(accept, "application/com.github.proto-openapi.spec.v2") : NULL;
     const char *json = accept ? strstr(accept, "application/json") : NULL;
     struct buf b = {0};
-    openapi_document(&b, true, NULL, NULL);
+    openapi_document(&b, NULL);
     cleanup_free char *hash = document_hash(b.data, b.len);
     if (proto && (!json || proto < json)) {
         struct buf encoded = {0};

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "apiserver/crd/custom.h"
 #include "apiserver/openapi/document.h"
+#include "apiserver/openapi/operation.h"
 #include "apiserver/schema/versioned.h"
 #include "apiserver/structural/structural.h"
 #include "common/json/json.h"
@@ -13,6 +14,7 @@
 #include "common/base/sort.h"
 #include "common/base/text.h"
 #include "common/json/json_index.h"
+#include "common/program/features.h"
 
 /* Scalars with a definition of their own. Meanings of "format" as Kubernetes publishes them. */
 static const struct {
@@ -35,18 +37,15 @@ static const struct {
      "{}"},
     {SCHEMA_PROPS_OR_STRINGS,
      "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaPropsOrStringArray", "{}"},
-    {SPECIAL_PATCH, "io.k8s.apimachinery.pkg.apis.meta.v1.Patch", "{\"type\":\"object\"}"},
 };
 
 static void add_ref(struct document *d, const char *name)
 {
     cleanup_free char *ref = mem_printf("%s%s", d->v2 ? "#/definitions/" : "#/components/schemas/", name);
-    json_begin(&d->w, '{');
     json_member(&d->w, "$ref", ref);
-    json_end(&d->w, '}');
 }
 
-void document_add_special_ref(struct document *d, int special)
+static void add_special_ref(struct document *d, int special)
 {
     d->specials |= 1u << special;
     for (size_t i = 0; i < ARRAY_LEN(specials); i++)
@@ -54,7 +53,7 @@ void document_add_special_ref(struct document *d, int special)
             add_ref(d, specials[i].name);
 }
 
-void document_add_ref(struct document *d, const struct schema_type *t)
+static void add_type_ref(struct document *d, const struct schema_type *t)
 {
     cleanup_free char *name = mem_printf("%s.%s", t->package, t->name);
     if (!strmap_has(&d->known, name)) {
@@ -63,6 +62,13 @@ void document_add_ref(struct document *d, const struct schema_type *t)
         d->types[d->type_count++] = t;
     }
     add_ref(d, name);
+}
+
+void document_add_ref(struct document *d, const struct schema_type *t)
+{
+    json_begin(&d->w, '{');
+    add_type_ref(d, t);
+    json_end(&d->w, '}');
 }
 
 void document_add_gvk(struct document *d, const char *group, const char *version, const char *kind)
@@ -79,13 +85,18 @@ static void add_allowed_values(struct document *d, const struct schema_field *f)
 {
     enum { VALUES_MAX = 80 };
     const struct schema_rules *r = schema_rules_of(f->rules);
-    if (!r->published)
+    if (!r->published || !feature_enabled(FEATURE_OpenAPIEnums))
         return;
     cleanup_free char *values = mem_strdup(r->published);
     char *list[VALUES_MAX], *rest = values;
     size_t n = 0;
-    while (rest && n < VALUES_MAX)
-        list[n++] = strsep(&rest, ",");
+    while (rest && n < VALUES_MAX) {
+        char *since = strsep(&rest, ","); /* "Gt@1.35" */
+        list[n] = strsep(&since, "@");
+        n += !since || version_reached(atoi(since + 2));
+    }
+    if (!n)
+        return;
     array_sort(list, n, sizeof *list, text_compare);
     json_key(&d->w, "enum");
     json_begin(&d->w, '[');
@@ -94,137 +105,108 @@ static void add_allowed_values(struct document *d, const struct schema_field *f)
     json_end(&d->w, ']');
 }
 
-static void add_plain(struct document *d, const char *type, const char *format)
-{
-    json_begin(&d->w, '{');
-    json_member(&d->w, "type", type);
-    json_member(&d->w, "format", format);
-    json_end(&d->w, '}');
-}
 
-/* The schema of one value of a field. */
-static void add_value(struct document *d, const struct schema_field *f)
+/* The default that v3 publishes for a value that Go writes even when it is not set, or NULL. */
+static const char *zero_of(const struct schema_field *f)
 {
-    switch ((enum schema_value)f->value) {
+    switch (f->value) {
     case SCHEMA_STRING:
-        json_begin(&d->w, '{');
-        json_member(&d->w, "type", "string");
-        add_allowed_values(d, f);
-        json_end(&d->w, '}');
-        break;
+        return "\"\"";
     case SCHEMA_BOOL:
-        add_plain(d, "boolean", NULL);
-        break;
+        return "false";
     case SCHEMA_INT32:
-        add_plain(d, "integer", "int32");
-        break;
     case SCHEMA_INT64:
-        add_plain(d, "integer", "int64");
-        break;
     case SCHEMA_DOUBLE:
-        add_plain(d, "number", "double");
-        break;
-    case SCHEMA_BYTES:
-        add_plain(d, "string", "byte");
-        break;
-    case SCHEMA_MESSAGE:
-        document_add_ref(d, f->type);
-        break;
+        return "0";
     default:
-        document_add_special_ref(d, f->value);
-        break;
+        return f->value == SCHEMA_MESSAGE && !schema_is_custom(f->type) ? "{}" : NULL;
     }
 }
 
-static bool is_ref(const struct schema_field *f)
+/* The members of the schema of one value of a field. In v3 a reference has no siblings. */
+static void add_value(struct document *d, const struct schema_field *f, bool has_siblings)
 {
-    return f->value > SCHEMA_BYTES;
+    static const char *const plain[][2] = {
+        [SCHEMA_STRING] = {"string"},          [SCHEMA_BOOL] = {"boolean"},
+        [SCHEMA_INT32] = {"integer", "int32"}, [SCHEMA_INT64] = {"integer", "int64"},
+        [SCHEMA_DOUBLE] = {"number", "double"}, [SCHEMA_BYTES] = {"string", "byte"}};
+    if (f->value < ARRAY_LEN(plain)) {
+        json_member(&d->w, "type", plain[f->value][0]);
+        json_member(&d->w, "format", plain[f->value][1]);
+        add_allowed_values(d, f);
+        return;
+    }
+    bool wrapped = has_siblings && !d->v2;
+    if (wrapped) {
+        json_begin_member(&d->w, "allOf", '[');
+        json_begin(&d->w, '{');
+    }
+    if (f->value == SCHEMA_MESSAGE)
+        add_type_ref(d, f->type);
+    else
+        add_special_ref(d, f->value);
+    if (wrapped) {
+        json_end(&d->w, '}');
+        json_end(&d->w, ']');
+    }
 }
 
-static void add_list(struct document *d, const struct schema_field *f)
+static void add_elements(struct document *d, const struct schema_field *f, const char *type, const char *key)
 {
-    json_member(&d->w, "type", "array");
-    json_key(&d->w, "items");
-    add_value(d, f);
+    json_member(&d->w, "type", type);
+    json_begin_member(&d->w, key, '{');
+    json_bare_member(&d->w, "default", d->v2 ? NULL : zero_of(f));
+    add_value(d, f, zero_of(f));
+    json_end(&d->w, '}');
 }
+
+static void add_default(struct document *d, const struct schema_field *f)
+{
+    const char *published = schema_rules_of(f->rules)->published_default;
+    const char *value = published ? published : f->default_value;
+    bool always = f->flags & SCHEMA_ALWAYS || (f->type && same_text(f->type->name, "ListMeta") && f->number);
+    if (!value && f->shape == SCHEMA_ONE && always && !(f->flags & SCHEMA_KEEP_ZERO))
+        value = zero_of(f);
+    if (d->v2 || !value || same_text(value, "none"))
+        return;
+    if (*value && strchr("\"-0123456789tf{", *value))
+        json_bare_member(&d->w, "default", value);
+    else
+        json_member(&d->w, "default", value);
+}
+
+
 
 static void add_field(struct document *d, const struct schema_field *f)
 {
     static const char *const list_types[] = {
         [SCHEMA_LIST_ATOMIC] = "atomic", [SCHEMA_LIST_SET] = "set", [SCHEMA_LIST_MAP] = "map"};
     struct json_writer *w = &d->w;
-    bool plain_ref = f->shape == SCHEMA_ONE && is_ref(f);
-    if (plain_ref && !f->description && !f->default_value && f->list_type == SCHEMA_LIST_UNSET && !f->patch) {
-        add_value(d, f);
-        return;
-    }
     json_begin(w, '{');
     json_member(w, "description", f->description);
-    if (f->default_value) {
-        json_key(w, "default");
-        if (strchr("\"-0123456789tf", f->default_value[0]))
-            json_bare(w, f->default_value);
-        else
-            json_string(w, f->default_value);
-    }
+    add_default(d, f);
     switch ((enum schema_shape)f->shape) {
     case SCHEMA_ONE:
-        if (is_ref(f) && d->v2) {
-            json_key(w, "$ref");
-            size_t at = w->out->len; /* {"$ref":"..."} without what is around the text */
-            add_value(d, f);
-            cleanup_free char *text = mem_strndup(w->out->data + at + strlen("{\"$ref\":"),
-                                                  w->out->len - at - strlen("{\"$ref\":") - 1);
-            w->out->len = at;
-            buf_adds(w->out, text);
-            w->comma = true;
-        } else if (is_ref(f)) {
-            json_key(w, "allOf");
-            json_begin(w, '[');
-            add_value(d, f);
-            json_end(w, ']');
-        } else {
-            static const char *const types[] = {
-                [SCHEMA_STRING] = "string", [SCHEMA_BOOL] = "boolean",  [SCHEMA_INT32] = "integer",
-                [SCHEMA_INT64] = "integer", [SCHEMA_DOUBLE] = "number", [SCHEMA_BYTES] = "string"};
-            static const char *const formats[] = {[SCHEMA_INT32] = "int32",
-                                                  [SCHEMA_INT64] = "int64",
-                                                  [SCHEMA_DOUBLE] = "double",
-                                                  [SCHEMA_BYTES] = "byte"};
-            json_member(w, "type", types[f->value]);
-            json_member(w, "format", formats[f->value]);
-            add_allowed_values(d, f);
-        }
+        add_value(d, f, true);
         break;
     case SCHEMA_LIST:
-        add_list(d, f);
-        if (f->list_keys) {
-            json_key(w, "x-kubernetes-list-map-keys");
-            json_begin(w, '[');
-            for (const char *k = f->list_keys; *k;) {
-                size_t n = strcspn(k, ",");
-                cleanup_free char *key = mem_strndup(k, n);
-                json_string(w, key);
-                k += n + (k[n] == ',');
-            }
-            json_end(w, ']');
-        }
-        if (f->list_type != SCHEMA_LIST_UNSET && f->list_type != SCHEMA_MAP_ATOMIC)
-            json_member(w, "x-kubernetes-list-type", list_types[f->list_type]);
+        add_elements(d, f, "array", "items");
         break;
     case SCHEMA_MAP:
+        add_elements(d, f, "object", "additionalProperties");
+        break;
     case SCHEMA_MAP_OF_LISTS:
         json_member(w, "type", "object");
-        json_key(w, "additionalProperties");
-        if (f->shape == SCHEMA_MAP) {
-            add_value(d, f);
-        } else {
-            json_begin(w, '{');
-            add_list(d, f);
-            json_end(w, '}');
-        }
+        json_begin_member(w, "additionalProperties", '{');
+        add_elements(d, f, "array", "items");
+        json_end(w, '}');
         break;
     }
+    json_list_member(w, "x-kubernetes-list-map-keys", f->list_keys);
+    if (emulated_minor() <= schema_rules_of(f->rules)->published_atomic)
+        json_member(w, "x-kubernetes-list-type", "atomic");
+    else if (f->list_type < ARRAY_LEN(list_types))
+        json_member(w, "x-kubernetes-list-type", list_types[f->list_type]);
     if (f->list_type == SCHEMA_MAP_ATOMIC)
         json_member(w, "x-kubernetes-map-type", "atomic");
     if (f->list_type == SCHEMA_MAP_GRANULAR)
@@ -402,6 +384,27 @@ static void add_custom(struct document *d, const struct schema_type *t)
     json_end(w, '}');
 }
 
+static void add_union(struct json_writer *w, const char *text)
+{
+    if (!text)
+        return;
+    cleanup_free char *copy = mem_strdup(text);
+    char *rest = copy;
+    json_begin_member(w, "x-kubernetes-unions", '[');
+    json_begin(w, '{');
+    json_member(w, "discriminator", strsep(&rest, ":"));
+    json_begin_member(w, "fields-to-discriminateBy", '{');
+    while (rest) {
+        const char *field = strsep(&rest, ",");
+        cleanup_buf struct buf value = {0};
+        operation_add_words(&value, field);
+        json_member(w, field, value.data);
+    }
+    json_end(w, '}');
+    json_end(w, '}');
+    json_end(w, ']');
+}
+
 static void add_type(struct document *d, const struct schema_type *t)
 {
     if (t->flags & SCHEMA_IS_CUSTOM) {
@@ -410,6 +413,7 @@ static void add_type(struct document *d, const struct schema_type *t)
     }
     struct json_writer *w = &d->w;
     bool kind = t->flags & SCHEMA_IS_KIND, required = false;
+    bool names_kind = kind && !same_text(t->name, "WatchEvent");
     json_begin(w, '{');
     json_member(w, "description", t->description);
     json_member(w, "type", "object");
@@ -428,7 +432,7 @@ static void add_type(struct document *d, const struct schema_type *t)
     if (kind || t->field_count) {
         json_key(w, "properties");
         json_begin(w, '{');
-        if (kind)
+        if (names_kind)
             add_meta_property(d, "apiVersion", API_VERSION_TEXT);
         for (uint16_t i = 0; i < t->field_count; i++) {
             if (!schema_field_exists(&t->fields[i]))
@@ -436,16 +440,17 @@ static void add_type(struct document *d, const struct schema_type *t)
             json_key(w, t->fields[i].name);
             add_field(d, &t->fields[i]);
         }
-        if (kind)
+        if (names_kind)
             add_meta_property(d, "kind", KIND_TEXT);
         json_end(w, '}');
     }
+    add_union(w, schema_rules_of(t->rules)->unions);
     if (t->flags & SCHEMA_ATOMIC)
         json_member(w, "x-kubernetes-map-type", "atomic");
     if (kind) {
         json_key(w, "x-kubernetes-group-version-kind");
         json_begin(w, '[');
-        document_add_gvk(d, strcmp(t->group, "meta.k8s.io") ? t->group : "", t->version, t->name);
+        document_add_gvks(d, t);
         json_end(w, ']');
     }
     json_end(w, '}');

@@ -14,6 +14,8 @@ static void add_version(struct served_versions *all, struct strmap *seen, struct
     if (v.rank < all->count && !v.remote)
         return;
     v.group_rank = (size_t)strmap_number(seen, v.group, (intptr_t)v.rank);
+    if (v.group_rank < all->count)
+        v.builtin_priority = all->items[v.group_rank].builtin_priority;
     strmap_at(seen, key)->number = (intptr_t)v.rank;
     strmap_at(seen, v.group)->number = (intptr_t)v.group_rank;
     all->items[v.rank] = v;
@@ -25,7 +27,10 @@ static void add_local(struct served_versions *all, struct strmap *seen, size_t f
 {
     for (size_t i = from; i < to; i++) {
         const struct resource *r = all->resources->items[i];
-        add_version(all, seen, (struct served_version){r->group, r->version, .priority = priority});
+        add_version(all, seen,
+                    (struct served_version){r->group, r->version, .priority = priority,
+                                            .builtin_priority =
+                                                r->origin ? 0 : local_group_priority(r->group)});
     }
 }
 
@@ -43,6 +48,8 @@ static void add_remotes(struct served_versions *all, struct strmap *seen, bool b
 static int compare_served(const void *first, const void *second)
 {
     const struct served_version *a = first, *b = second;
+    if (a->builtin_priority != b->builtin_priority)
+        return a->builtin_priority > b->builtin_priority ? -1 : 1;
     if (a->group_rank != b->group_rank)
         return a->group_rank < b->group_rank ? -1 : 1;
     if (a->priority != b->priority)

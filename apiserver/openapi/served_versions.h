@@ -9,6 +9,7 @@ struct served_version {
     struct remote_api *remote; /* NULL: served here */
     size_t group_rank, rank;
     int64_t priority;
+    int builtin_priority; /* of its group; 0 unless that is built in */
 };
 struct served_versions {
     struct served_version *items;

@@ -86,8 +86,10 @@ enum { SCHEMA_ABOVE_MIN = 1, SCHEMA_NAMES_LIST = 2 };
 struct schema_rules {
     const char *values; /* allowed ones, "A,B", as answers list them; NULL: any. An empty one comes
                            first: ",A" */
-    const char *published; /* those of OpenAPI; NULL: none */
-    const char *needed;    /* it may not be empty: what the answer adds; NULL: it may */
+    const char *published;         /* those of OpenAPI; NULL: none */
+    const char *published_default; /* in OpenAPI v3, if it is not the real one; or "none" */
+    const char *unions;            /* of a type, in OpenAPI: "discriminator:field,field" */
+    const char *needed;            /* it may not be empty: what the answer adds; NULL: it may */
     const char *immutable; /* it may not change: "" for Kubernetes' common words, else those of the
                               answer; NULL: it may */
     const char *says;   /* what the answer says of a wrong value; NULL: Kubernetes' common words */
@@ -102,6 +104,7 @@ struct schema_rules {
     schema_check_fn *check;
     int64_t min, max;               /* INT64_MIN, INT64_MAX: no bound */
     uint32_t max_length, max_items; /* 0: any. Lengths are bytes */
+    uint8_t published_atomic;       /* the last version that publishes it as an atomic list */
     uint8_t flags;
 };
 

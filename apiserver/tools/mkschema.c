@@ -12,6 +12,7 @@
 /* As struct schema_rules has them; functions by the words that name them. */
 struct rules {
     char *values, *published, *needed, *immutable, *says, *one_of, *path, *format, *key_format, *check, *min, *max, *max_length, *max_items, *unique;
+    char *published_default, *published_atomic, *unions;
     bool above, names_list;
 };
 struct field {
@@ -145,7 +146,8 @@ static bool parse_rule(struct rules *r, char *word)
         {"says", &r->says},       {"immutable", &r->immutable},   {"one-of", &r->one_of},        {"path", &r->path},
         {"format", &r->format},   {"key-format", &r->key_format}, {"check", &r->check},          {"min", &r->min},
         {"above", &r->min},       {"max", &r->max},               {"max-length", &r->max_length}, {"max-items", &r->max_items},
-        {"unique", &r->unique},
+        {"unique", &r->unique},   {"union", &r->unions},          {"published-default", &r->published_default},
+        {"published-atomic", &r->published_atomic},
     };
     const struct {
         const char *name;
@@ -428,6 +430,8 @@ static int rule_number(const struct rules *r)
         abort();
     add_text(out, "values", r->values);
     add_text(out, "published", r->published);
+    add_text(out, "published_default", r->published_default);
+    add_text(out, "unions", r->unions);
     add_text(out, "needed", r->needed);
     add_text(out, "immutable", r->immutable);
     add_text(out, "says", r->says);
@@ -437,6 +441,7 @@ static int rule_number(const struct rules *r)
     add_function(out, ".format = name_", r->format, ", ");
     add_function(out, ".key_format = name_", r->key_format, ", ");
     add_function(out, ".check = check_", r->check, ", ");
+    add_number(out, "published_atomic", r->published_atomic ? strchr(r->published_atomic, '.') + 1 : NULL, "");
     add_number(out, "max_length", r->max_length, "");
     add_number(out, "max_items", r->max_items, "");
     int flags = r->above | r->names_list << 1;
@@ -491,6 +496,7 @@ static void flatten(struct type *t)
 static bool is_judged(const struct rules *r)
 {
     struct rules judged = *r;
+    judged.published_default = judged.published_atomic = NULL;
     if (!r->values)
         judged.published = NULL; /* says only what OpenAPI has */
     return rule_number(&judged) != 0;

@@ -1,7 +1,7 @@
 """Reads apiserver/schema/*.schema, whose format is in apiserver/schema/format.md."""
 import re
 import shlex
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 DIRECTORY = Path(__file__).parents[2] / "apiserver/schema"
@@ -22,6 +22,10 @@ class Field:
 
     def exists_in(self, minor: int) -> bool:
         return in_releases(minor, f"{self.attributes.get('since', '')}-{self.attributes.get('until', '')}")
+
+    def published_in(self, minor: int) -> str:
+        values = (value.partition("@") for value in self.attributes.get("published", self.attributes.get("enum", "")).split(","))
+        return ",".join(sorted(value for value, _, since in values if in_releases(minor, f"{since}-")))
 
     def is_required_in(self, minor: int) -> bool:
         if "required-in" in self.attributes:
@@ -44,9 +48,20 @@ class Type:
         return name if "/" in name else f"{self.group}/{self.version}.{name}"
 
 
+def inherit(types: dict[str, Type], head: dict[str, str], name: str, seen: set[str]) -> None:
+    own, base = (f"{head['group']}/{head[version]}.{name}" for version in ("version", "inherit"))
+    if name in seen or not types.keys() & {own, base}:
+        return
+    seen.add(name)
+    heir = types.get(own) or types.setdefault(own, replace(types[base], version=head["version"], package=head["package"]))
+    for member in heir.fields:
+        inherit(types, head, heir.target(member).removeprefix(f"{heir.group}/{heir.version}."), seen)
+
+
 def read_types() -> dict[str, Type]:
-    """By keys such as "apps/v1.Deployment". Types that a version only inherits are left out."""
+    """By keys such as "apps/v1.Deployment"."""
     types: dict[str, Type] = {}
+    inherited: list[tuple[dict[str, str], str]] = []
     for file in sorted(DIRECTORY.glob("*.schema")):
         head: dict[str, str] = {}
         fields: list[Field] = []
@@ -60,4 +75,7 @@ def read_types() -> dict[str, Type]:
                 fields = new.fields
             elif words:
                 head[words[0]] = words[1]
+                inherited += [(head, f"{kind}List") for kind in words[2:]]
+    for head, name in inherited:
+        inherit(types, head, name, set())
     return types

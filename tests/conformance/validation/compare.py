@@ -1,6 +1,6 @@
 """compare.py OURS THEIRS PKI [--words] [KIND...]. A comparison fails when one server takes what the other refuses, unless
 differences.txt has a pattern for it. Kubernetes' answers are kept in build/conformance, which makes later runs fast."""
-import collections, hashlib, json, pathlib, re, sys
+import collections, hashlib, json, os, pathlib, re, sys
 import yaml
 from api_checks import Api, check, finish
 from changes import Changes, changed, merged
@@ -17,21 +17,33 @@ def digest(value):
     return hashlib.sha256(json.dumps(value).encode()).hexdigest()[:24]
 
 
-def refusal(server, method, url, body):
+def dropped(sent, kept, path=""):
+    if isinstance(sent, list) and isinstance(kept, list):
+        sent, kept = dict(enumerate(sent)), dict(enumerate(kept))
+    if isinstance(sent, dict) and isinstance(kept, dict):
+        for key, value in sent.items():
+            if value and key not in kept:
+                yield f"dropped {path}{key}"
+            elif value and value != kept[key]:
+                yield from dropped(value, kept[key], f"{path}{key}.")
+
+
+def outcome(server, method, url, body):
+    """Why the request is refused; and if it is not, its warnings and the fields that are dropped."""
     try:
         answer = server.ask(method, url + "?dryRun=All", body)
     except ConnectionError:
         if server is ours:
             raise
-        return ["panic"]
+        return ["panic"], []
     if answer.status < 300:
-        return []
+        return [], sorted([*answer.warnings, *dropped(body, answer.body)])
     if answer.status == 409 and method == "PUT":  # a controller of the server has written meanwhile
         version = server.must("GET", url)["metadata"]["resourceVersion"]
         if version != body["metadata"]["resourceVersion"]:
-            return refusal(server, method, url, changed(body, ("metadata", "resourceVersion"), version))
+            return outcome(server, method, url, changed(body, ("metadata", "resourceVersion"), version))
     causes = answer.body.get("details", {}).get("causes", [])
-    return sorted({f"{c.get('field')}: {c.get('message')}" for c in causes}) or [answer.body["message"]]
+    return sorted({f"{c.get('field')}: {c.get('message')}" for c in causes}) or [answer.body["message"]], []
 
 
 def comparable(answers):
@@ -48,7 +60,7 @@ class Comparison:
         self.cases = {verb: manifest.pop(verb, []) for verb in ("creates", "updates", "resize", "ephemeralcontainers", "approval", "finalize")}
         self.only = manifest.pop("only", "")
         self.manifest = manifest
-        self.file = KEPT / digest([manifest, theirs.must("GET", "/version"), (HERE / "../peer-apiserver.sh").read_text()])
+        self.file = KEPT / digest([manifest, theirs.must("GET", "/version"), os.environ["PEER_GATES"]])
         self.kept = json.loads(self.file.read_text()) if self.file.exists() else {}
         base = ("/apis/" if "/" in manifest["apiVersion"] else "/api/") + manifest["apiVersion"]
         served = theirs.ask("GET", base).body.get("resources", [])
@@ -67,14 +79,16 @@ class Comparison:
                 return False
         what, key, method = f"{verb} {self.manifest['kind']} {what}", digest([verb, change]), "POST" if verb == "create" else "PUT"
         if key not in self.kept:
-            self.kept[key] = refusal(theirs, method, url, bodies[1])
-        our, their = comparable(refusal(ours, method, url, bodies[0])), comparable(self.kept[key])
-        if bool(our) != bool(their) and (their == ["panic"] or any(re.match(pattern, what) for pattern in KNOWN)):
+            self.kept[key] = outcome(theirs, method, url, bodies[1])
+        (our, our_effects), (their, their_effects) = outcome(ours, method, url, bodies[0]), self.kept[key]
+        our, their = comparable(our), comparable(their)
+        differ = bool(our) != bool(their) or our_effects != their_effects
+        if differ and (their == ["panic"] or any(re.match(pattern, what) for pattern in KNOWN)):
             apart["known"] += 1
             return False
         only = lambda these, those: "; ".join(a[:400] for a in these if a not in those)[:900] or ("the rest" if these else "taken")
-        detail = f"ours:   {only(our, their)}\n        theirs: {only(their, our)}"
-        check(what, bool(our) == bool(their), detail, quiet=True)
+        detail = f"ours:   {only(our or our_effects, their or their_effects)}\n        theirs: {only(their or their_effects, our or our_effects)}"
+        check(what, not differ, detail, quiet=True)
         if our and their:
             apart["refused"] += 1
             apart["words"] += our != their
@@ -108,9 +122,9 @@ class Comparison:
                 s.ask("PATCH", url, {"metadata": {"finalizers": None}})
 
     def run(self, changes):
-        for server in servers:
-            if why := refusal(server, "POST", self.url, self.manifest):
-                return check(f"{self.manifest['kind']} as it is", False, f"{'ours' if server is ours else 'theirs'}: {why}")
+        refusals = [outcome(server, "POST", self.url, self.manifest)[0] for server in servers]
+        if any(refusals):  # it may need a gate
+            return check(f"{self.manifest['kind']} as it is", all(refusals) and os.environ["PEER_GATES"] == "none", refusals)
         every = [c for c in changes.of(self.manifest) if re.search(self.only, ".".join(map(str, c[0])))]
         taken = [c for c in every if c[0][0] != "status" and self.compare("create", c, self.url, [self.manifest] * 2)]
         for patch in self.cases["creates"]:
