@@ -183,7 +183,7 @@ unit: unit-tests
 	@tests/unit/run $(UNIT_BINS)
 
 # Programs of other tests.
--include $(wildcard tests/bench/build.mk tests/chaos/*/build.mk tests/integration/*/*/build.mk)
+-include $(wildcard tests/bench/build.mk tests/chaos/*/build.mk tests/conformance/*/build.mk tests/integration/*/*/build.mk)
 
 # --- fuzzing: tests/fuzz/<component>_<thing>.c is one libFuzzer target ----------------------------
 FUZZ_SECONDS ?= 30

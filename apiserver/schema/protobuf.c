@@ -341,6 +341,8 @@ static void decode_map_entry(cJSON *object, const struct schema_field *f, struct
         }
     }
     *bad |= r->bytes.bad;
+    if (!value && f->value == SCHEMA_TIME)
+        value = cJSON_CreateNull();
     if (!value)
         value = f->value == SCHEMA_MESSAGE ? cJSON_CreateObject() : cJSON_CreateString("");
     json_set_key(value, key ? key : "");
