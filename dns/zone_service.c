@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 #include "common/json/json.h"
+#include "common/base/legacy_address.h"
 #include "common/base/mem.h"
 #include "dns/zone.h"
 
@@ -70,7 +71,7 @@ struct zone_slice *zone_slice_new(const cJSON *slice)
         struct zone_endpoint *out = &s->endpoints[s->endpoint_count];
         memset(out, 0, sizeof(*out));
         if (!json_bool(e, "conditions.ready", true) || !cJSON_IsString(first) ||
-            !zone_address_parse(first->valuestring, &out->address))
+            !zone_address_parse(CANONICAL_ADDRESS(first->valuestring), &out->address))
             continue;
         const char *hostname = json_str_or(e, "hostname", "");
         if (*hostname && strlen(hostname) < sizeof(out->name))

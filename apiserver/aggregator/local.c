@@ -118,11 +118,15 @@ bool local_apiservices_sync(struct storage *storage, struct error **err)
         if (!ensure_apiservice(storage, r, name, err))
             return false;
     }
+    /* Built-in ones are removed only at the start: another apiserver may serve more versions. */
+    static atomic_flag has_synced = ATOMIC_FLAG_INIT;
+    bool is_first = !atomic_flag_test_and_set(&has_synced);
     cleanup_cache_walk struct cache_walk walk;
     cache_walk_start(&walk, storage_cache(storage, apiservice_resource()));
     for (const struct stored *s; (s = cache_walk_next(&walk));)
-        if (stored_has_label(s, MANAGED_LABEL, "true") && !strmap_has(&served, s->name) &&
-            !is_defined(storage, s->name))
+        if ((stored_has_label(s, MANAGED_LABEL, "true") ||
+             (is_first && stored_has_label(s, MANAGED_LABEL, "onstart"))) &&
+            !strmap_has(&served, s->name) && !is_defined(storage, s->name))
             stored_unref(storage_delete(storage, apiservice_resource(), "", s->name, s->uid,
                                         s->revision, NULL, 0, NULL));
     return true;

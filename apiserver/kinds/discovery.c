@@ -2,6 +2,7 @@
 #include <arpa/inet.h>
 #include <string.h>
 #include "apiserver/kinds/kind.h"
+#include "common/base/legacy_address.h"
 
 static const struct resource_column columns_endpointslice[] = {
     COL_NAME,
@@ -71,7 +72,8 @@ static void validate_endpointslice(const cJSON *object, const cJSON *old,
                     e, &one, s, "should be a domain with at least two segments separated by dots");
             if (!one_of(type, "IPv4,IPv6"))
                 continue;
-            if (is_ip(s, 0) && !is_ip(s, !strcmp(type, "IPv4") ? AF_INET : AF_INET6))
+            const char *ip = CANONICAL_ADDRESS(s);
+            if (is_ip(ip, 0) && !is_ip(ip, !strcmp(type, "IPv4") ? AF_INET : AF_INET6))
                 field_invalid_str(e, &list, s, "must be an %s address", type);
             check_endpoint_ip(a, &one, e);
             check_canonical_ip(s, &one, e);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/kinds/kind.h"
 #include "common/base/address.h"
+#include "common/base/legacy_address.h"
 
 /* --- checks that the schema names --- */
 
@@ -112,11 +113,12 @@ static bool cidr_within(const char *a, const char *b)
 void check_ip_block(const cJSON *block, const struct field_path *p, struct field_errors *e)
 {
     const struct field_path except = {p, "except", NULL, 0};
-    const char *cidr = text_of(block, "cidr");
+    const char *cidr = CANONICAL_ADDRESS(text_of(block, "cidr"));
     int i = 0;
     EACH (x, is_cidr(cidr) ? json_get(block, "except") : NULL) {
         const struct field_path at = {&except, NULL, NULL, i++};
-        if (cJSON_IsString(x) && is_cidr(x->valuestring) && !cidr_within(x->valuestring, cidr))
+        const char *part = CANONICAL_ADDRESS(cJSON_GetStringValue(x));
+        if (part && is_cidr(part) && !cidr_within(part, cidr))
             field_invalid_str(e, &at, x->valuestring, "must be a strict subset of `cidr`");
     }
 }

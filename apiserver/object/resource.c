@@ -180,3 +180,10 @@ const struct resource *resource_of_reference(const struct resource_list *served,
     }
     return NULL;
 }
+
+cJSON *resource_pod_spec(const struct resource *r, const cJSON *object)
+{
+    if (!r->pod_template)
+        return NULL;
+    return json_get(*r->pod_template ? json_path(object, r->pod_template) : object, "spec");
+}

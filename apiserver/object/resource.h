@@ -209,6 +209,9 @@ static inline bool resource_is_pod(const struct resource *r)
     return r->pod_template && !*r->pod_template;
 }
 
+/* The spec of the pod, or of the pod template, in an object; NULL if it has none. */
+cJSON *resource_pod_spec(const struct resource *r, const cJSON *object);
+
 /* Has its definition changed or gone since r was made? */
 static inline bool resource_is_replaced(const struct resource *r)
 {

@@ -9,6 +9,7 @@
 #include "common/base/buf.h"
 #include "common/json/json_limits.h"
 #include "common/base/mem.h"
+#include "common/program/features.h"
 
 /* Alternatives, patterns and required fields are checked for every item of a list, so the work can
  * be the product of the sizes of the schema and the value. It is counted in the steps of
@@ -60,6 +61,8 @@ static bool has_type(const char *is, const char *wanted)
 static const char *format_of(const cJSON *schema)
 {
     const char *format = json_map_str(schema, "format"), *type = type_of(schema);
+    if (!version_reached(36) && (!strcmp(type, "integer") || !strcmp(type, "number")))
+        return "";
     bool known =
         format && (!strcmp(type, "integer")  ? !strcmp(format, "int32") || !strcmp(format, "int64")
                    : !strcmp(type, "number") ? !strcmp(format, "float") || !strcmp(format, "double")

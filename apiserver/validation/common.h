@@ -116,3 +116,10 @@ int64_t percentage_of(const cJSON *v);
 
 /* --allow-privileged=false: no container may be privileged. Once, before requests are served. */
 void validation_forbid_privileged(void);
+
+/* --- gated_formats.c: what is wrong with the text, or NULL --- */
+const char *name_service(const char *text);
+const char *name_legacy_ip(const char *text);
+const char *name_legacy_cidr(const char *text);
+const char *name_pod_cidr(const char *text);
+const char *name_padded_cidr(const char *text); /* with space around it, as a Service may have it */

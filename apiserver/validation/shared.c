@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/validation/common.h"
+#include "common/base/legacy_address.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/quantity.h"
@@ -38,14 +39,14 @@ void check_name_of_many(const cJSON *port, bool many, struct strmap *names,
 /* Endpoints may not be unspecified, loopback or link-local addresses. */
 void check_endpoint_ip(const cJSON *v, const struct field_path *p, struct field_errors *e)
 {
-    const char *ip = cJSON_IsString(v) ? v->valuestring : "", *why = name_ip(ip);
+    const char *ip = cJSON_IsString(v) ? v->valuestring : "", *why = name_legacy_ip(ip);
     struct in6_addr a = IN6ADDR_ANY_INIT;
     struct in_addr v4;
     if (why) {
         field_invalid_str(e, p, ip, "%s", why);
         return;
     }
-    bool four = inet_pton(AF_INET, ip, &v4) == 1;
+    bool four = inet_pton(AF_INET, CANONICAL_ADDRESS(ip), &v4) == 1;
     if (!four)
         inet_pton(AF_INET6, ip, &a);
     uint32_t n = four ? ntohl(v4.s_addr) : 0;

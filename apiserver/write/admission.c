@@ -4,7 +4,7 @@
 #include <string.h>
 #include "apiserver/request/query.h"
 #include "apiserver/schema/schema.h"
-#include "apiserver/validation/pod_warnings.h"
+#include "apiserver/warnings/warnings.h"
 #include "apiserver/write/gated_fields.h"
 #include "apiserver/write/inactive_fields.h"
 #include "apiserver/write/write.h"
@@ -122,37 +122,11 @@ bool write_admit(struct write *w, enum admission_operation operation,
 
 /* --- warnings --- */
 
-static void warn_of_hostname(const struct write *w, const cJSON *pod)
-{
-    const char *why = name_dns_label_if_any(json_str_or(pod, "metadata.name", ""));
-    if (!why)
-        return;
-    cleanup_free char *text =
-        mem_printf("metadata.name: this is used in the Pod's hostname, which can result in "
-                   "surprising behavior; a DNS label is recommended: [%s]",
-                   why);
-    api_warn(w->req, text);
-}
-
-/* Of a pod when it is made, of a template whenever it changes. */
-static void warn_of_pod(const struct write *w, const cJSON *object, const cJSON *old)
-{
-    const char *path = w->r->pod_template;
-    bool pod = path && !*path;
-    if (!path || (pod && old))
-        return;
-    if (pod)
-        warn_of_hostname(w, object);
-    const cJSON *template = pod ? object : json_path(object, path);
-    if (!old || !json_equal(template, json_path(old, path)))
-        pod_warnings(template, path, api_warn_fn, w->req);
-}
-
 void write_warn(const struct write *w, const cJSON *object, const cJSON *old)
 {
     if (*w->sub)
         return;
-    warn_of_pod(w, object, old);
+    warnings_find(w->r, object, old, api_warn_fn, w->req);
     gated_fields_warn(w, object, old);
     inactive_fields_warn(w->r, object, old, api_warn_fn, w->req);
     if (w->r->warnings)

@@ -104,8 +104,8 @@ static bool add_server_fields(struct write *w, cJSON *object, struct error **err
 {
     if (w->r->complete)
         w->r->complete(w->req, object);
-    gated_fields_drop(w, object, NULL);
-    return !w->r->prepare || w->r->prepare(object, NULL, NULL, err);
+    return gated_fields_drop(w, object, NULL, err) &&
+           (!w->r->prepare || w->r->prepare(object, NULL, NULL, err));
 }
 
 /* All but the store. generate: the beginning of the name that is to be made up, or NULL. */

@@ -5,6 +5,7 @@
 #include "apiserver/apply/typed.h"
 #include "apiserver/patch/patch.h"
 #include "apiserver/schema/versioned.h"
+#include "apiserver/write/gated_pod_spec.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
 #include "common/json/json.h"
@@ -33,6 +34,12 @@ static bool note_use(void *used, const struct schema_field *field, const cJSON *
     return true;
 }
 
+static void note_uses(struct pass *pass, const struct resource *r, const cJSON *object)
+{
+    schema_visit_restricted(r->type, (cJSON *)object, pass->restriction, note_use, &pass->used);
+    pod_spec_note_gates(resource_pod_spec(r, object), &pass->used);
+}
+
 static void note_uses_of_controller(struct pass *pass)
 {
     const cJSON *owner = NULL;
@@ -48,21 +55,24 @@ static void note_uses_of_controller(struct pass *pass)
     if (!stored || !same_text(stored->uid, json_str_or(owner, "uid", "")))
         return;
     cleanup_json cJSON *controller = json_parse(stored->json, stored->len, NULL);
-    schema_visit_restricted(r->type, controller, pass->restriction, note_use, &pass->used);
+    note_uses(pass, r, controller);
 }
 
-static bool is_in_use(void *context, const struct schema_field *field, const cJSON *value,
-                      const struct field_path *path)
+static bool already_uses(struct pass *pass, const char *feature)
 {
-    (void)value, (void)path;
-    struct pass *pass = context;
     if (!pass->knows_used && pass->old)
-        schema_visit_restricted(pass->w->r->type, (cJSON *)pass->old, pass->restriction, note_use,
-                                &pass->used);
+        note_uses(pass, pass->w->r, pass->old);
     else if (!pass->knows_used)
         note_uses_of_controller(pass);
     pass->knows_used = true;
-    return strmap_has(&pass->used, feature_of(field));
+    return strmap_has(&pass->used, feature);
+}
+
+static bool is_in_use(void *pass, const struct schema_field *field, const cJSON *value,
+                      const struct field_path *path)
+{
+    (void)value, (void)path;
+    return already_uses(pass, feature_of(field));
 }
 
 static void run_pass(struct pass *pass, restricted_field_fn *visit)
@@ -102,10 +112,32 @@ bool gated_fields_check_version(struct write *w, cJSON *object, const cJSON *old
                                 err);
 }
 
-void gated_fields_drop(const struct write *w, cJSON *object, const cJSON *old)
+static bool needs_disabled(struct pass *pass, const cJSON *spec, enum feature feature)
 {
-    run_pass(&(struct pass){.w = w, .restriction = FIELD_DISABLED, .object = object, .old = old},
-             is_in_use);
+    if (feature_enabled(feature))
+        return false;
+    cleanup_strmap struct strmap needed = {0};
+    pod_spec_note_gates(spec, &needed);
+    return strmap_has(&needed, feature_name(feature)) && !already_uses(pass, feature_name(feature));
+}
+
+bool gated_fields_drop(const struct write *w, cJSON *object, const cJSON *old, struct error **err)
+{
+    struct pass pass = {.w = w, .restriction = FIELD_DISABLED, .object = object, .old = old};
+    cJSON *spec = resource_pod_spec(w->r, object);
+    if (needs_disabled(&pass, spec, FEATURE_ImageVolume))
+        pod_spec_drop_image_volumes(spec);
+    if (needs_disabled(&pass, spec, FEATURE_ContainerRestartRules))
+        pod_spec_drop_restart_policies(spec);
+    bool restarts_all = needs_disabled(&pass, spec, FEATURE_RestartAllContainersOnContainerExits);
+    run_pass(&pass, is_in_use);
+    if (!restarts_all)
+        return true;
+    cleanup_field_errors struct field_errors errors = {0};
+    const struct field_path *template = *w->r->pod_template ? PATH_ROOT(w->r->pod_template) : NULL;
+    pod_spec_refuse_restart_all(spec, PATH_CHILD(template, "spec"), &errors);
+    return field_errors_check(&errors, w->r->group, w->r->kind,
+                              json_str_or(object, "metadata.name", ""), err);
 }
 
 static bool warn_once(void *context, const struct schema_field *field, const cJSON *value,

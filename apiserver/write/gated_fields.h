@@ -9,7 +9,7 @@
  * request's fieldValidation says. */
 bool gated_fields_check_version(struct write *w, cJSON *object, const cJSON *old,
                                 struct error **err);
-/* Silently removes the fields whose gate is off. */
-void gated_fields_drop(const struct write *w, cJSON *object, const cJSON *old);
+/* Silently removes the fields whose gate is off. Fails for a value that needs such a gate. */
+bool gated_fields_drop(const struct write *w, cJSON *object, const cJSON *old, struct error **err);
 /* Warns about fields whose gate is on although Skiff lacks the feature. */
 void gated_fields_warn(const struct write *w, const cJSON *object, const cJSON *old);

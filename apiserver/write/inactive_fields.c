@@ -72,10 +72,7 @@ static const char *find_field(const struct resource *resource, const struct inac
 {
     struct search search = {.field = field};
     if (strcmp(field->kind, POD_SPEC) == 0) {
-        if (!resource->pod_template)
-            return NULL;
-        object = json_get(
-            *resource->pod_template ? json_path(object, resource->pod_template) : object, "spec");
+        object = resource_pod_spec(resource, object);
     } else if (resource->origin || strcmp(field->kind, resource->kind) != 0) {
         return NULL;
     }

@@ -102,8 +102,8 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, s
     if (r->complete)
         r->complete(w->req, object);
     const struct subresource *sub = resource_subresource(r, u->sub);
-    gated_fields_drop(w, object, old);
-    if (r->prepare && !r->prepare(object, old, sub, err))
+    if (!gated_fields_drop(w, object, old, err) ||
+        (r->prepare && !r->prepare(object, old, sub, err)))
         return false;
     if (!subresource_is_status(sub))
         meta_bump_generation(r, object, old);

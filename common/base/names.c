@@ -364,16 +364,6 @@ const char *name_cidr(const char *s)
     return name_ip(address);
 }
 
-const char *name_padded_cidr(const char *s)
-{
-    char bare[64];
-    size_t n = strlen(s += strspn(s, " \t\n"));
-    while (n && strchr(" \t\n", s[n - 1]))
-        n--;
-    snprintf(bare, sizeof bare, "%.*s", (int)n, s);
-    return name_cidr(n < sizeof bare ? bare : "");
-}
-
 bool is_ip(const char *s, int family)
 {
     unsigned char raw[16];

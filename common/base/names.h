@@ -32,7 +32,6 @@ const char *name_iscsi_name(const char *s); /* "iqn.2003-01.org.example:name", "
 const char *name_sysctl(const char *s);
 const char *name_ip(const char *s);
 const char *name_cidr(const char *s);
-const char *name_padded_cidr(const char *s); /* with space around it, as a Service may have it */
 /* s: what a name begins with that will follow `check`. */
 const char *name_prefix(const char *(*check)(const char *), const char *s);
 bool name_is_or_below(const char *s,

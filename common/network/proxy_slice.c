@@ -1,6 +1,7 @@
 #include "common/network/proxy_slice.h"
 #include <netinet/in.h>
 #include <string.h>
+#include "common/base/legacy_address.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
@@ -62,7 +63,8 @@ static void add_endpoint(struct proxy_slice *slice, const cJSON *endpoint, const
     struct proxy_slice_endpoint *e = &slice->endpoints[slice->endpoint_count++];
     /* All addresses of one endpoint are fungible; clients use the first. */
     const cJSON *first = cJSON_GetArrayItem(json_get(endpoint, "addresses"), 0);
-    if (!address_parse(cJSON_GetStringValue(first), &e->ip) || e->ip.family != slice->family)
+    if (!address_parse(CANONICAL_ADDRESS(cJSON_GetStringValue(first)), &e->ip) ||
+        e->ip.family != slice->family)
         e->ip = (struct address){0};
     e->ready = ready;
     e->local = strcmp(json_str_or(endpoint, "nodeName", ""), node_name) == 0;

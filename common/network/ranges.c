@@ -1,6 +1,7 @@
 #include "common/network/ranges.h"
 #include <string.h>
 #include "common/base/address.h"
+#include "common/base/legacy_address.h"
 #include "common/base/mem.h"
 
 /* Rebuilds the list from pieces, which come in ascending order. */
@@ -77,7 +78,7 @@ bool range_of_cidr(const char *cidr, int *family, struct range *out)
 {
     struct address a;
     uint8_t prefix;
-    if (!address_parse_cidr(cidr, &a, &prefix))
+    if (!address_parse_cidr(CANONICAL_ADDRESS(cidr), &a, &prefix))
         return false;
     *family = a.family;
     range_number n = 0;

@@ -5,12 +5,13 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
+#include "common/base/legacy_address.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
 static bool parse_ip(const char *text, int family, struct address *ip)
 {
-    return address_parse(text, ip) && ip->family == family;
+    return address_parse(CANONICAL_ADDRESS(text), ip) && ip->family == family;
 }
 
 const char *proxy_protocol_name(uint8_t protocol)

@@ -3,12 +3,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
+#include "common/base/legacy_address.h"
 #include "common/json/json_fields.h"
 #include "common/json/json_skim.h"
 #include "common/base/mem.h"
 #include "common/api/quantity.h"
 #include "common/api/selector.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
+#include "common/program/switches.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -115,11 +118,23 @@ static void compare_with_cjson(const char *text, const cJSON *ours)
         abort();
 }
 
+static void versions_and_addresses(const char *text)
+{
+    cleanup_json cJSON *settings = cJSON_CreateObject();
+    switches_parse(text, SWITCHES_GATES, settings, NULL);
+    switches_parse(text, SWITCHES_APIS, settings, NULL);
+    emulated_version_parse(text, NULL);
+    const char *canonical = CANONICAL_ADDRESS(text);
+    if (strcmp(canonical, CANONICAL_ADDRESS(canonical)) != 0)
+        abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     cleanup_free char *text = mem_strndup((const char *)data, size);
     quantities(text);
     selectors(text);
+    versions_and_addresses(text);
     int64_t micros;
     char out[TIME_TEXT_MAX];
     if (time_parse(text, &micros))

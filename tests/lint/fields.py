@@ -1,43 +1,27 @@
 #!/usr/bin/env python3
 """fields.py: fails if a field that users can set is accepted without any effect and without a word.
 
-Each field of each stored kind, apart from metadata and status, must be in exactly one of two places:
-- the table in apiserver/write/inactive_fields.c, whose fields the API drops or warns about. It must then be named in docs/compatibility.md.
+Each field of each stored kind, apart from metadata and status, must have a gate that is marked as MISSING, or be in exactly one of two places:
+- the table in apiserver/write/inactive_fields.c, whose fields the API warns about. It must then be named in docs/compatibility.md.
 - tests/lint/fields.txt, with its type. Unless it is marked there, some program must name it outside validation, and so must some test.
-The search is by name, so a field with a common name passes on the word of whoever added it to that list."""
+The search is by name, so a field with a common name passes on the word of whoever added it to that list.
+
+It also checks that the gates marked as SWITCHED are those that programs or schemas depend on."""
 import re
 import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, "tests/tools")
+from schema_files import read_types
+
 LIST = Path("tests/lint/fields.txt")
-NOT_ACTING = re.compile(r"tests/|flow/|skiff/|etcd-lite/|cel/|apiserver/(validation|schema|openapi|write/inactive)")
+GATES = re.findall(r"^GATE\((\w+), (\w+)", Path("common/program/feature_gates.def").read_text(), re.M)
+NOT_ACTING = re.compile(r"tests/|flow/|skiff/|etcd-lite/|cel/|apiserver/(validation|warnings|schema|openapi|write/inactive)")
 NOT_PROVING = re.compile(r"tests/(lint|conformance/(validation|apply)|integration/api/apply|unit/apiserver/(refused|test_(schema|valid|rules|protobuf|apply)))")
 NOT_STORED = re.compile(r".*(List|Options|Review|Discovery|Metrics|\.Event|\.RangeAllocation|\.ComponentStatus|\.SerializedReference)$|meta\.")
-Field = tuple[str, str, bool]  # name, type, inline
-
-
-def read_schema() -> tuple[dict[str, list[Field]], list[str]]:
-    types: dict[str, list[Field]] = {}
-    kinds = []
-    for file in sorted(Path("apiserver/schema").glob("*.schema")):
-        head = {"group": "", "version": ""}
-        fields: list[Field] = []
-        for line in file.read_text().splitlines():
-            words = line.split(" -- ")[0].split()
-            prefix = f"{head['group']}/{head['version']}."
-            if not words or words[0].startswith("#"):
-                continue
-            if line[0] == " ":
-                inner = re.sub(r"\[\]|map<|>", "", words[2])
-                fields.append((words[0], inner if "/" in inner else prefix + inner, "inline" in words))
-            elif words[0] in head:
-                head[words[0]] = "".join(words[1:]).strip('"')
-            elif words[0] in ("kind", "type"):
-                fields = types.setdefault(prefix + words[1], [])
-                kinds += [prefix + words[1]] * (words[0] == "kind")
-    return types, [kind for kind in kinds if not NOT_STORED.match(kind)]
 
 
 def inactive_names() -> set[str]:
@@ -48,18 +32,30 @@ def inactive_names() -> set[str]:
 
 def settable_fields(inactive: set[str]) -> Iterator[tuple[str, str]]:
     """Types of several groups that share a name count as one."""
-    types, waiting = read_schema()
+    types = read_types()
+    waiting = [key for key, kind in types.items() if kind.is_kind and not NOT_STORED.match(key)]
     seen = set(waiting)
+    missing = {name for name, support in GATES if support == "MISSING"}
     while waiting:
-        current = waiting.pop()
-        for name, inner, is_inline in types[current]:
-            if name in inactive or name in ("metadata", "status"):
+        current = types[waiting.pop()]
+        for field in current.fields:
+            if field.name in inactive or field.name in ("metadata", "status") or field.attributes.get("gate") in missing:
                 continue
-            if not is_inline:
-                yield current.rsplit(".", 1)[1], name
+            if "inline" not in field.attributes:
+                yield current.name, field.name
+            inner = current.target(field)
             if inner in types and inner not in seen and not inner.startswith("meta."):
                 seen.add(inner)
                 waiting.append(inner)
+
+
+def gate_problems() -> Iterator[str]:
+    uses = subprocess.check_output(["git", "grep", "--untracked", "-ohE", r"(FEATURE_|gate=)\w+", "*.[ch]", "*.schema", ":!tests"], text=True).split()
+    for name, support in GATES:
+        if support == "SWITCHED" and f"FEATURE_{name}" not in uses and f"gate={name}" not in uses:
+            yield f"the gate {name} is marked as SWITCHED, but nothing depends on it"
+        elif support != "SWITCHED" and f"FEATURE_{name}" in uses:
+            yield f"the gate {name} is marked as {support}, but a program asks for it"
 
 
 def names_in_sources() -> tuple[set[str], set[str]]:
@@ -79,8 +75,7 @@ def names_in_sources() -> tuple[set[str], set[str]]:
 
 def problems() -> Iterator[str]:
     inactive = inactive_names()
-    # These two names are inactive in one type only.
-    fields = set(settable_fields(inactive - {"strategy", "versions"}))
+    fields = set(settable_fields(inactive))
     listed = {(line.split(":")[0], word.rstrip("=")): word[-1]
               for line in LIST.read_text().splitlines() if line and line[0] != "#" for word in line.split()[1:]}
     in_programs, in_tests = names_in_sources()
@@ -101,6 +96,6 @@ if __name__ == "__main__":
     if sys.argv[1:]:
         print(__doc__)
         sys.exit(0 if sys.argv[1:] == ["--help"] else 2)
-    found = sorted(problems())
+    found = sorted([*problems(), *gate_problems()])
     print(*found, sep="\n")
     sys.exit(bool(found))

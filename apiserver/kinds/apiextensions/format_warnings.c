@@ -5,9 +5,12 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
+#include "common/program/features.h"
 
 static bool is_recognized(const char *type, const char *format)
 {
+    if (!version_reached(36) && strcmp(type, "string") != 0)
+        return true;
     if (strcmp(type, "integer") == 0)
         return strcmp(format, "int32") == 0 || strcmp(format, "int64") == 0;
     if (strcmp(type, "number") == 0)

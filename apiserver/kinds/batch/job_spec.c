@@ -12,6 +12,7 @@
 #include "common/base/mem.h"
 #include "common/api/selector.h"
 #include "common/base/strmap.h"
+#include "common/program/features.h"
 
 enum {
     MANY_COMPLETIONS = 100000, /* more of them, with a limit for each index, take other limits */
@@ -286,11 +287,18 @@ static void check_last_hostname(const cJSON *job, struct field_errors *e)
 /* --- changes --- */
 
 /* A suspended job without active pods may change its template's scheduling and resources. */
-static bool template_is_open(const cJSON *job)
+static bool is_idle(const cJSON *job)
 {
     return json_bool(job, "spec.suspend", false) &&
            (!json_path(job, "status.startTime") || condition_is(job, "Suspended", "True")) &&
            json_int(job, "status.active", 0) == 0;
+}
+
+static bool scheduling_is_open(const cJSON *job)
+{
+    if (feature_enabled(FEATURE_MutableSchedulingDirectivesForSuspendedJobs))
+        return is_idle(job);
+    return json_bool(job, "spec.suspend", false) && !json_path(job, "status.startTime");
 }
 
 static void take_resources(cJSON *to, const cJSON *from, const char *list)
@@ -302,10 +310,9 @@ static void take_resources(cJSON *to, const cJSON *from, const char *list)
             copy_field(a, b, "resources");
 }
 
-static void check_open_template(const cJSON *now, const cJSON *before, struct field_errors *e)
+static void take_scheduling(cJSON *allowed, const cJSON *now)
 {
     static const char *const open[] = {"nodeSelector", "tolerations", "schedulingGates"};
-    cleanup_json cJSON *allowed = json_dup(before);
     for (size_t i = 0; i < ARRAY_LEN(open); i++)
         copy_field(allowed, now, open[i]);
     const cJSON *node_affinity = json_path(now, "affinity.nodeAffinity");
@@ -317,10 +324,31 @@ static void check_open_template(const cJSON *now, const cJSON *before, struct fi
         json_ensure_object(allowed, "affinity");
     else if (!cJSON_GetArraySize(json_get(allowed, "affinity")))
         json_remove(allowed, "affinity");
-    take_resources(allowed, now, "containers");
-    take_resources(allowed, now, "initContainers");
-    if (!json_equal(now, allowed))
-        field_invalid(e, PATH_CHILD(SPEC, "template.spec"), now, IMMUTABLE);
+}
+
+static void check_template_changes(const cJSON *job, const cJSON *old, struct field_errors *e)
+{
+    const cJSON *now = json_path(job, "spec.template"), *spec = json_get(now, "spec");
+    bool scheduling = scheduling_is_open(old);
+    bool resources = feature_enabled(FEATURE_MutablePodResourcesForSuspendedJobs) && is_idle(old);
+    if (json_equal_at(job, old, "spec.template"))
+        return;
+    cleanup_json cJSON *allowed = json_dup(json_path(old, "spec.template"));
+    if (scheduling) {
+        copy_field(json_get(allowed, "metadata"), json_get(now, "metadata"), "labels");
+        copy_field(json_get(allowed, "metadata"), json_get(now, "metadata"), "annotations");
+        take_scheduling(json_get(allowed, "spec"), spec);
+    }
+    if (resources) {
+        take_resources(json_get(allowed, "spec"), spec, "containers");
+        take_resources(json_get(allowed, "spec"), spec, "initContainers");
+    }
+    if (json_equal(now, allowed))
+        return;
+    if (resources && json_equal_at(now, allowed, "metadata"))
+        field_invalid(e, PATH_CHILD(SPEC, "template.spec"), spec, IMMUTABLE);
+    else
+        field_invalid(e, PATH_CHILD(SPEC, "template"), now, IMMUTABLE);
 }
 
 static void check_changes(const cJSON *job, const cJSON *old, struct field_errors *e)
@@ -336,14 +364,7 @@ static void check_changes(const cJSON *job, const cJSON *old, struct field_error
              !json_equal(completions, json_get(spec, "parallelism")))
         field_invalid(e, PATH_CHILD(SPEC, "completions"), completions,
                       "can only be modified in tandem with spec.parallelism");
-    cleanup_json cJSON *meta = json_dup(json_path(spec, "template.metadata"));
-    copy_field(meta, json_path(before, "template.metadata"), "labels");
-    copy_field(meta, json_path(before, "template.metadata"), "annotations");
-    if (template_is_open(old) && json_equal(meta, json_path(before, "template.metadata")))
-        check_open_template(json_path(spec, "template.spec"), json_path(before, "template.spec"),
-                            e);
-    else
-        check_immutable(spec, before, "template", SPEC, e);
+    check_template_changes(job, old, e);
     for (size_t i = 0; i < ARRAY_LEN(fixed); i++)
         check_immutable(spec, before, fixed[i], SPEC, e);
 }

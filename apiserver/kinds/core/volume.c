@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/kinds/kind.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 
 /* --- PersistentVolumeClaim --- */
 
@@ -83,6 +84,10 @@ static bool claim_prepare(cJSON *claim, const cJSON *old, const struct subresour
                           struct error **err)
 {
     cJSON *spec = json_get(claim, "spec");
+    /* The whole reference goes: without its namespace, it would name another object. */
+    if (!feature_enabled(FEATURE_CrossNamespaceVolumeDataSource) &&
+        *json_str_or(spec, "dataSourceRef.namespace", "") && !json_path(old, "spec.dataSourceRef"))
+        json_remove(spec, "dataSourceRef");
     if (!old && cJSON_IsObject(spec)) {
         const cJSON *source = json_get(spec, "dataSource"), *ref = json_get(spec, "dataSourceRef");
         if (source && !ref && !is_claim_or_snapshot(source)) {

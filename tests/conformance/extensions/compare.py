@@ -15,7 +15,6 @@ class Server:
         self.tls.check_hostname = False
         self.tls.load_cert_chain(f"{pki}/admin.crt", f"{pki}/admin.key")
         self.connect()
-        self.older = int(self.ask("GET", "/version")[1]["minor"].rstrip("+")) < 36
 
     def connect(self):
         self.http = http.client.HTTPSConnection(self.host, context=self.tls, timeout=30)
@@ -210,17 +209,10 @@ class Comparison:
         self.servers, self.passed, self.failed, self.set_aside = (ours, theirs), 0, 0, 0
 
     def ask(self, what, method, path, body=None, kind="application/json", verdict_only=False):
-        """The status; 0 when the answers differ as the releases do."""
+        """The status; 0 when the answers are set aside."""
         ours, theirs = (shown(*s.ask(method, path, body, kind)) for s in self.servers)
         if verdict_only:
             ours, theirs = ({"status": x["status"]} for x in (ours, theirs))
-        older = self.servers[1].older
-        if older and isinstance(ours.get("errors"), list):  # 1.34 does not check the format of integers
-            ours["errors"] = [e for e in ours["errors"] if "Checked value must be" not in e[1]]
-        by_format = ours.get("errors") == [] or re.search("must be of type int(32|64)", str(ours.get("errors")))
-        if older and ours != theirs and by_format:
-            self.set_aside += 1
-            return 0
         if ours != theirs and (lost_its_managers(ours, theirs) or name_one_embedded_resource(ours, theirs)):
             self.set_aside += 1
             return 0
@@ -292,7 +284,7 @@ def main():
         compare_objects(c, r, number, s)
         for server in c.servers:
             server.ask("DELETE", f"{CRDS}/things{number}.{GROUP}")
-    print(f"{c.set_aside} answers set aside, in which the other server's release differs from 1.36, has a fault, or chooses at random")
+    print(f"{c.set_aside} answers set aside, in which the other server has a fault or chooses at random")
     print(f"{c.passed} passed, {c.failed} failed")
     raise SystemExit(c.failed > 0)
 

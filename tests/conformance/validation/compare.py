@@ -1,4 +1,4 @@
-"""compare.py OURS THEIRS PKI [--words] [KIND...]. A comparison fails when one server takes what the other refuses, unless
+"""compare.py OURS THEIRS PKI [--words] [KIND...]. A comparison fails when one server takes what the other refuses, or with other warnings or dropped fields, unless
 differences.txt has a pattern for it. Kubernetes' answers are kept in build/conformance, which makes later runs fast."""
 import collections, hashlib, json, os, pathlib, re, sys
 import yaml
@@ -11,6 +11,7 @@ KNOWN = [line for line in (HERE / "differences.txt").read_text().splitlines() if
 servers = ours, theirs = [Api(url, sys.argv[3]) for url in sys.argv[1:3]]
 kinds = [word for word in sys.argv[4:] if word != "--words"]
 apart = collections.Counter()
+needed = set()
 
 
 def digest(value):
@@ -53,6 +54,18 @@ def comparable(answers):
     return sorted({re.sub(r"(no more than \d+) characters", r"\1 bytes", answer) for answer in plain})
 
 
+def is_known(text):
+    pattern = next((pattern for pattern in KNOWN if re.match(pattern, text)), None)
+    needed.add(pattern)
+    return bool(pattern)
+
+
+def comparable_effects(request, effects):
+    if sum(len(effect) for effect in effects if effect.startswith("299")) > 3000 and not any("Skiff" in effect for effect in effects):
+        return ["many warnings"]  # the servers cut long lists at different places
+    return comparable(effect for effect in effects if not is_known(f"effect {request} {effect}"))
+
+
 class Comparison:
     """Of one manifest."""
 
@@ -82,8 +95,9 @@ class Comparison:
             self.kept[key] = outcome(theirs, method, url, bodies[1])
         (our, our_effects), (their, their_effects) = outcome(ours, method, url, bodies[0]), self.kept[key]
         our, their = comparable(our), comparable(their)
+        our_effects, their_effects = (comparable_effects(f"{verb} {self.manifest['kind']}", effects) for effects in (our_effects, their_effects))
         differ = bool(our) != bool(their) or our_effects != their_effects
-        if differ and (their == ["panic"] or any(re.match(pattern, what) for pattern in KNOWN)):
+        if differ and (their == ["panic"] or is_known(what)):
             apart["known"] += 1
             return False
         only = lambda these, those: "; ".join(a[:400] for a in these if a not in those)[:900] or ("the rest" if these else "taken")
@@ -147,4 +161,6 @@ for document in documents:
     if not kinds or document["kind"] in kinds:
         Comparison(document).run(changes)
 print(f"{apart['words']} of {apart['refused']} refusals differ in their words, {apart['disjoint']} have no cause in common; {apart['known']} known differences")
+if not kinds:
+    print("Patterns that this run did not need:", *(pattern for pattern in KNOWN if pattern not in needed), sep="\n  ")
 finish()

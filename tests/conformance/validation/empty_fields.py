@@ -23,7 +23,6 @@ KNOWN = [
     r"^Node.status.config: ours {}",  # Kubernetes drops this obsolete field
     r"(Secrets|Ref|configMap|secret).name: ours '', theirs '.absent",  # removing it would change stored pod templates
     r"fileKeyRef.optional: ours '.absent",  # and so would adding this default
-    r"Error.errorCode: ours 0",  # behind a feature gate in 1.34
     # These differ in defaulting or deletion, not in how the object is written.
     r"^(CustomResourceDefinition|VolumeAttributesClass).metadata.deletionGracePeriodSeconds",
     r"^ValidatingAdmissionPolicy.status.typeChecking",

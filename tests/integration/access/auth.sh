@@ -390,7 +390,7 @@ k create namespace flags >/dev/null && k create namespace exempt >/dev/null
 eventually 10 k get serviceaccount default -n flags >/dev/null && eventually 10 k get serviceaccount default -n exempt >/dev/null
 control_plane_kill "${CP_APISERVER[1]}"
 CP_APISERVER_FLAGS=(--anonymous-auth=false --allow-privileged=false --enable-admission-plugins=NodeRestriction,AlwaysPullImages,DenyServiceExternalIPs,EventRateLimit
-    --admission-control-config-file="$work/admission.yaml" --profiling=false --feature-gates=AllAlpha=false)
+    --admission-control-config-file="$work/admission.yaml" --profiling=false --vmodule=a=1)
 control_plane_apiserver 1
 eventually 20 "${CURL[@]}" -f "$API2/readyz" >/dev/null
 k2() { k --server "$API2" "$@"; }
@@ -410,7 +410,7 @@ events() { event_list | k2 create -f -; }
 check_output "EventRateLimit" 'limit reached on type Namespace' events
 check_output "PodSecurity's defaults" 'violates PodSecurity "baseline:latest": host namespaces' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"flags"},"spec":{"hostNetwork":true,"containers":[{"name":"c","image":"i"}]}}'
 check_output "... and exemptions" 'created' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"exempt"},"spec":{"hostNetwork":true,"containers":[{"name":"c","image":"i"}]}}'
-check_output "flags without a meaning: one line" 'Ignoring flags that Skiff does not implement.*--profiling, --feature-gates' cat "$work/cp/apiserver1.log"
+check_output "flags without a meaning: one line" 'Ignoring flags that Skiff does not implement.*--profiling, --vmodule' cat "$work/cp/apiserver1.log"
 check_output "an unknown plug-in" 'enable-admission-plugins: plugin .*Nope.* is unknown' build/bin/apiserver --etcd-servers=unix:///none --tls-cert-file=x --tls-private-key-file=x --enable-admission-plugins=Nope
 
 check_output "still alive after all that" '^ok$' "${CURL[@]}" "$API/healthz"

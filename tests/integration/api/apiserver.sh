@@ -25,7 +25,7 @@ JSON=(-H 'Content-Type: application/json')
 # --- namespaces that are always there, discovery, versions -----------------------------------------
 check_output "the system namespaces exist" 'default.*kube-node-lease.*kube-public.*kube-system' \
     bash -c "'$KUBECTL' get ns -o name | tr '\n' ' '"
-check_output "/version" '"gitVersion": *"v1.36' k get --raw /version
+check_output "/version" '"gitVersion": *"v1.37' k get --raw /version
 check_output "the kubernetes Service has the first address" '10.96.0.1' k get svc kubernetes -o jsonpath='{.spec.clusterIP}'
 check_output "discovery lists deployments" 'deployments +deploy +apps/v1 +true +Deployment' k api-resources
 check_output "OpenAPI v3 index" 'apis/apps/v1' k get --raw /openapi/v3

@@ -54,7 +54,7 @@ START_TEST(meaningless_flags)
 {
     struct values v = {0};
     struct error *err = NULL;
-    ck_assert(PARSE(&v, &err, "--profiling", "--count=1", "--feature-gates", "A=true,B=false",
+    ck_assert(PARSE(&v, &err, "--profiling", "--count=1", "--vmodule", "a=1,b=2",
                     "--kube_api_qps=50", "--contention-profiling=false", "--period=1s"));
     ck_assert_int_eq(v.count, 1);
     ck_assert_int_eq(v.period, 1000);
