@@ -11,15 +11,6 @@ static bool same_version(const struct resource *r, const char *group, const char
     return !strcmp(r->group, group) && !strcmp(r->version, version);
 }
 
-bool group_version_first(const struct resource_list *all, size_t i)
-{
-    const struct resource *r = all->items[i];
-    for (size_t k = 0; k < i; k++)
-        if (same_version(all->items[k], r->group, r->version))
-            return false;
-    return true;
-}
-
 bool group_version_served(const struct resource_list *all, const char *group, const char *version)
 {
     for (size_t i = 0; i < all->count; i++)

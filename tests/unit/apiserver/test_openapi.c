@@ -121,7 +121,7 @@ START_TEST(allowed_values_are_published)
 {
     for (int v2 = 0; v2 < 2; v2++) {
         cleanup_buf struct buf b = {0};
-        openapi_document(&b, v2, v2 ? NULL : "storage.k8s.io", v2 ? NULL : "v1");
+        openapi_document(&b, v2 ? NULL : "apis/storage.k8s.io/v1");
         cleanup_json cJSON *o = json_parse(b.data, b.len, NULL);
         const cJSON *types = v2 ? json_get(o, "definitions") : json_path(o, "components.schemas");
         const cJSON *mode = json_path(json_get(types, "io.k8s.api.storage.v1.StorageClass"), "properties.volumeBindingMode");
@@ -133,12 +133,11 @@ END_TEST
 
 START_TEST(v3_documents)
 {
-    const struct resource_list *all = resource_builtin();
-    for (size_t i = 0; i < all->count; i++) {
-        if (!group_version_first(all, i))
-            continue;
+    cleanup_resource_list const struct resource_list *all = resource_all();
+    cleanup_json cJSON *sections = document_sections(all);
+    EACH (section, sections) {
         cleanup_buf struct buf b = {0};
-        openapi_document(&b, false, all->items[i]->group, all->items[i]->version);
+        openapi_document(&b, section->string);
         cleanup_error struct error *e = NULL;
         cleanup_json cJSON *o = json_parse(b.data, b.len, &e);
         ck_assert_msg(o != NULL, "%s", error_message(e));
@@ -162,7 +161,7 @@ END_TEST
 START_TEST(v3_schemas_tell_how_to_patch)
 {
     cleanup_buf struct buf b = {0};
-    openapi_document(&b, false, "apps", "v1");
+    openapi_document(&b, "apis/apps/v1");
     cleanup_json cJSON *o = json_parse(b.data, b.len, NULL);
     const cJSON *schemas = json_path(o, "components.schemas");
     const cJSON *spec = json_get(schemas, "io.k8s.api.core.v1.PodSpec");
@@ -217,7 +216,7 @@ static void walk(const unsigned char *p, size_t n, int counts[16])
 START_TEST(v2_document_and_its_protobuf_form)
 {
     cleanup_buf struct buf b = {0}, proto = {0};
-    openapi_document(&b, true, NULL, NULL);
+    openapi_document(&b, NULL);
     cleanup_json cJSON *o = json_parse(b.data, b.len, NULL);
     ck_assert_ptr_nonnull(o);
     ck_assert_str_eq(json_str(o, "swagger"), "2.0");

@@ -108,7 +108,7 @@ static void *discover(void *arg)
     while (!atomic_load(&over)) {
         cleanup_json cJSON *resources = discovery_resources("e.org", "v1");
         cleanup_buf struct buf b = {0};
-        openapi_document(&b, false, "e.org", "v1");
+        openapi_document(&b, "apis/e.org/v1");
         *found += resources && strstr(buf_str(&b), "org.e.v1.X");
     }
     return NULL;
