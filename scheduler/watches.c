@@ -273,6 +273,7 @@ static void on_device(void *watches, enum informer_event event, const struct kub
 static struct informer *add_informer(struct watches *w, struct informer_options options)
 {
     options.client = w->client;
+    options.optional = !options.sink; /* all but nodes and pods */
     ARRAY_GROW(w->informers, w->count);
     return w->informers[w->count++] = informer_new(&options);
 }
@@ -312,7 +313,8 @@ void watches_start(struct watches *w)
     o->claims = follow(w, "v1", "persistentvolumeclaims", NULL, on_claim);
     o->volumes = follow(w, "v1", "persistentvolumes", NULL, on_volume);
     o->classes = follow(w, storage, "storageclasses", NULL, on_class);
-    o->csi_drivers = follow(w, storage, "csidrivers", "spec.storageCapacity", on_class);
+    o->csi_drivers = follow(w, storage, "csidrivers",
+                            "spec.storageCapacity spec.preventPodSchedulingIfMissing", on_class);
     o->capacities = follow(w, storage, "csistoragecapacities",
                            "storageClassName nodeTopology capacity maximumVolumeSize", on_class);
     o->csi_nodes =

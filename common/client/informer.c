@@ -21,6 +21,7 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
+#include "common/client/served.h"
 
 #define BACKOFF_MIN_MS 100
 #define BACKOFF_MAX_MS 5000
@@ -28,6 +29,8 @@
     1000 /* when nobody answers, which costs nobody anything: servers are back within a second or two */
 #define WATCH_MIN_S    300   /* watches are ended by the server after 5 to 10 minutes, spread by chance */
 #define SILENCE_MAX_MS 90000 /* bookmarks come each minute; a longer silence is a dead server */
+#define UNSERVED_MIN_MS 1000
+#define UNSERVED_MAX_MS 30000
 
 static unsigned long long version(const char *resource_version)
 {
@@ -43,6 +46,8 @@ struct handler {
 struct informer {
     struct kube_client *client;
     char *api_version, *resource, *ns, *label_selector, *field_selector;
+    const char *_Atomic used_version; /* api_version, or its beta version */
+    bool optional;
     char *kind; /* of the items, learned from the list */
     struct handler *handlers;
     pthread_t thread;
@@ -57,7 +62,7 @@ struct informer {
     pthread_mutex_t lock; /* of the store and the wake-ups below */
     pthread_cond_t changed;
     struct store store;
-    atomic_bool synced;
+    atomic_bool synced, unserved;
     char resource_version[32]; /* written by the thread, under the lock */
 
     /* The thread's own. */
@@ -83,7 +88,8 @@ struct informer *informer_new(const struct informer_options *o)
 {
     struct informer *i = mem_alloc(sizeof(*i));
     i->client = o->client;
-    i->api_version = mem_strdup(o->api_version);
+    i->used_version = i->api_version = mem_strdup(o->api_version);
+    i->optional = o->optional;
     i->resource = mem_strdup(o->resource);
     i->ns = mem_strdup(o->ns);
     i->label_selector = mem_strdup(o->label_selector);
@@ -169,7 +175,7 @@ static void upsert(struct informer *i, struct kube_object *o, const char *rv)
 static struct kube_object *object_from(struct informer *i, cJSON *json)
 {
     if (!json_get(json, "apiVersion"))
-        json_set_str(json, "apiVersion", i->api_version);
+        json_set_str(json, "apiVersion", i->used_version);
     if (!json_get(json, "kind") && i->kind)
         json_set_str(json, "kind", i->kind);
     if (i->strip)
@@ -261,6 +267,7 @@ static void end_list(struct informer *i, const struct strmap *unlisted, const ch
         i->sink.list_ends(i->sink.userdata);
     pthread_mutex_lock(&i->lock);
     set_resource_version(i, rv);
+    atomic_store(&i->unserved, false);
     atomic_store(&i->synced, true);
     pthread_cond_broadcast(&i->changed);
     pthread_mutex_unlock(&i->lock);
@@ -269,7 +276,7 @@ static void end_list(struct informer *i, const struct strmap *unlisted, const ch
 static bool list(struct informer *i, struct error **err)
 {
     cleanup_buf struct buf path = {0};
-    kube_path(&path, i->api_version, i->resource, i->ns, NULL, NULL);
+    kube_path(&path, i->used_version, i->resource, i->ns, NULL, NULL);
     /* The first list may come from the server's cache; after a refusal we want the newest state, and never
      * one older than what was seen already. */
     if (i->list_consistent)
@@ -393,7 +400,7 @@ static bool on_watch_line(void *userdata, const char *line, size_t len)
 static bool watch(struct informer *i, struct error **err)
 {
     cleanup_buf struct buf path = {0};
-    kube_path(&path, i->api_version, i->resource, i->ns, NULL, NULL);
+    kube_path(&path, i->used_version, i->resource, i->ns, NULL, NULL);
     buf_printf(&path, "?watch=true&allowWatchBookmarks=true&resourceVersion=%s&timeoutSeconds=%d",
                i->resource_version, WATCH_MIN_S + (int)(rand_r(&i->seed) % WATCH_MIN_S));
     add_selectors(i, &path);
@@ -417,6 +424,39 @@ static void pause_ms(struct informer *i, int ms)
     pthread_mutex_unlock(&i->lock);
 }
 
+static void mark_unserved(struct informer *i)
+{
+    pthread_mutex_lock(&i->lock);
+    bool was_unserved = atomic_exchange(&i->unserved, true);
+    atomic_store(&i->synced, true);
+    pthread_cond_broadcast(&i->changed);
+    pthread_mutex_unlock(&i->lock);
+    if (!was_unserved)
+        log_info("The API server does not serve a resource", "apiVersion", i->api_version, "resource",
+                 i->resource);
+}
+
+/* Lists an optional resource, as soon as the server has a version of it. */
+static bool list_when_served(struct informer *i, struct error **err)
+{
+    const char *beta = served_beta_version(i->api_version, i->resource);
+    for (int pause = UNSERVED_MIN_MS; !stopped(i); pause = (int)backoff_double(pause, UNSERVED_MAX_MS)) {
+        for (int left = beta ? 2 : 1; left > 0; left--) {
+            if (list(i, err))
+                return true;
+            if (!*err || !served_is_missing(i->client, i->used_version, i->resource, *err))
+                return false;
+            error_free(*err);
+            *err = NULL;
+            i->other_history = true; /* the stored objects may be of the other version */
+            i->used_version = beta && i->used_version != beta ? beta : i->api_version;
+        }
+        mark_unserved(i);
+        pause_ms(i, pause);
+    }
+    return false;
+}
+
 static void *list_and_watch(void *arg)
 {
     struct informer *i = arg;
@@ -425,9 +465,14 @@ static void *list_and_watch(void *arg)
         cleanup_error struct error *err = NULL;
         int64_t started = time_monotonic_ms();
         bool listing = i->must_list;
-        bool ok = listing ? list(i, &err) : watch(i, &err);
+        bool ok = !listing ? watch(i, &err) : i->optional ? list_when_served(i, &err) : list(i, &err);
         if (stopped(i))
             break;
+        if (i->optional && err && err->code == 404) { /* of a watch */
+            i->must_list = i->list_consistent = true;
+            pause_ms(i, UNSERVED_MIN_MS);
+            continue;
+        }
         if (ok && i->failing) {
             log_info("Connection to the API works again", "resource", i->resource);
             i->failing = false;
@@ -487,6 +532,26 @@ bool informer_wait_synced(struct informer *i)
 bool informer_synced(const struct informer *i)
 {
     return atomic_load(&i->synced);
+}
+
+bool informer_served(const struct informer *i)
+{
+    return !atomic_load(&i->unserved);
+}
+
+void informer_wait_served(struct informer *i)
+{
+    if (informer_served(i))
+        return;
+    pthread_mutex_lock(&i->lock);
+    while (!stopped(i) && !informer_served(i))
+        pthread_cond_wait(&i->changed, &i->lock);
+    pthread_mutex_unlock(&i->lock);
+}
+
+const char *informer_api_version(const struct informer *i)
+{
+    return i->used_version;
 }
 
 struct kube_object *informer_get(struct informer *i, const char *key)

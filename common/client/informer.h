@@ -58,6 +58,10 @@ struct informer_options {
      * put into the map of this name. NULL: it saves all. */
     const char *saved_subset;
     const struct informer_sink *sink; /* copied; NULL: none */
+    /* The server may lack the resource, now or after a restart. The informer then uses its beta
+     * version (served.h). Without that too, it counts as synced, keeps the objects that it has, and
+     * checks again at least every half minute or so. */
+    bool optional;
 };
 struct informer *informer_new(const struct informer_options *o); /* strings are copied */
 /* Before informer_start only. Any number of handlers. */
@@ -69,6 +73,11 @@ void informer_start(struct informer *i);
  * meanwhile. */
 bool informer_wait_synced(struct informer *i);
 bool informer_synced(const struct informer *i);
+/* False while the server is known to lack an optional resource. */
+bool informer_served(const struct informer *i);
+void informer_wait_served(struct informer *i); /* or until it is stopped */
+/* The version in which an optional resource is read, and so must be written. */
+const char *informer_api_version(const struct informer *i);
 /* Lookups: references, NULL/empty when absent. */
 struct kube_object *informer_get(struct informer *i, const char *key);
 struct kube_object *informer_get_ns(struct informer *i, const char *ns, const char *name);

@@ -110,7 +110,7 @@ static cJSON *count(struct controller *c, const cJSON *quota, bool *asked)
         cleanup_free char *group =
             slash ? mem_strndup(api_version, (size_t)(slash - api_version)) : mem_strdup("");
         cleanup_free char *name = mem_printf(*group ? "count/%s.%s" : "count/%s", resource, group);
-        if (!informer_synced(i) || json_get(followed, name))
+        if (!informer_served(i) || json_get(followed, name))
             continue;
         json_map_set_str(followed, name, "");
         add_objects(c->state, i, &(struct tally){group, resource, quota, all});
@@ -250,6 +250,7 @@ static void free_resource_quotas(struct controller *c)
 const struct controller_type resource_quota_controller = {.name = "resourcequota-controller",
                                                           .queue = "resourcequota_primary",
                                                           .workers = 1,
+                                                          .works_without = "*",
                                                           .setup = setup_resource_quotas,
                                                           .reconcile = sync_quota,
                                                           .free_state = free_resource_quotas};

@@ -22,7 +22,8 @@ static bool delete_when_old(struct controller *c, const char *key, struct error 
         return true;
     }
     cleanup_error struct error *failure = NULL;
-    cleanup_free char *path = kube_path_new(API, REQUESTS, request->ns, request->name, NULL);
+    cleanup_free char *path =
+        kube_path_new(informer_api_version(c->state), REQUESTS, request->ns, request->name, NULL);
     bool deleted = kube_delete(c->client, path, request->uid, -1, NULL, &failure);
     return write_settled(deleted, &failure, "NotFound", err);
 }

@@ -29,7 +29,6 @@ static cJSON *build_bundle(const struct buf *pem)
     cleanup_free char *hash = sha256_hex(pem->data);
     cleanup_free char *name = mem_printf(NAME_PREFIX "%.*s", NAME_HASH_DIGITS, hash);
     cJSON *bundle = cJSON_CreateObject();
-    json_set_str(bundle, "apiVersion", API);
     json_set_str(bundle, "kind", "ClusterTrustBundle");
     json_set_str(bundle, "metadata.name", name);
     json_set_str(bundle, "spec.signerName", SIGNER);
@@ -37,16 +36,17 @@ static cJSON *build_bundle(const struct buf *pem)
     return bundle;
 }
 
-static bool publish(struct controller *c, const cJSON *wanted, const cJSON *existing,
-                    struct error **err)
+static bool publish(struct controller *c, const char *api, const cJSON *wanted,
+                    const cJSON *existing, struct error **err)
 {
     if (existing && json_equal_at(existing, wanted, "spec"))
         return true;
     cleanup_json cJSON *bundle = json_dup(existing ? existing : wanted);
     json_map_set(bundle, "spec", json_dup(json_get(wanted, "spec")));
-    cleanup_json cJSON *written =
-        existing ? update_object(c->client, API, BUNDLES, bundle, err)
-                 : kube_create(c->client, "/apis/" API "/" BUNDLES, bundle, err);
+    json_set_str(bundle, "apiVersion", api);
+    cleanup_free char *path = kube_path_new(api, BUNDLES, NULL, NULL, NULL);
+    cleanup_json cJSON *written = existing ? update_object(c->client, api, BUNDLES, bundle, err)
+                                           : kube_create(c->client, path, bundle, err);
     return written != NULL;
 }
 
@@ -54,22 +54,24 @@ static bool sync_bundles(struct controller *c, const char *key, struct error **e
 {
     (void)key;
     const struct publisher *p = c->state;
-    if (!p->wanted || !informer_synced(p->bundles)) /* the API server does not serve them */
+    if (!p->wanted)
         return true;
-    cleanup_json cJSON *list = kube_get(
-        c->client, "/apis/" API "/" BUNDLES "?fieldSelector=spec.signerName%3D" SIGNER, err);
+    const char *api = informer_api_version(p->bundles);
+    cleanup_free char *query =
+        mem_printf("/apis/%s/" BUNDLES "?fieldSelector=spec.signerName%%3D" SIGNER, api);
+    cleanup_json cJSON *list = kube_get(c->client, query, err);
     const cJSON *bundle, *existing = NULL;
     cJSON_ArrayForEach (bundle, json_get(list, "items"))
         if (json_equal_at(bundle, p->wanted, "metadata.name"))
             existing = bundle;
-    if (!list || !publish(c, p->wanted, existing, err))
+    if (!list || !publish(c, api, p->wanted, existing, err))
         return false;
     cJSON_ArrayForEach (bundle, json_get(list, "items")) {
         if (bundle == existing)
             continue;
         cleanup_error struct error *failure = NULL;
         cleanup_free char *path =
-            kube_path_new(API, BUNDLES, NULL, json_str(bundle, "metadata.name"), NULL);
+            kube_path_new(api, BUNDLES, NULL, json_str(bundle, "metadata.name"), NULL);
         bool deleted =
             kube_delete(c->client, path, json_str(bundle, "metadata.uid"), -1, NULL, &failure);
         if (!write_settled(deleted, &failure, "NotFound", err))

@@ -104,6 +104,16 @@ static bool set_error(struct error **err, struct error **e)
     return false;
 }
 
+/* A restarted apiserver may hide a kind that the last discovery still showed. It then answers 404
+ * without naming an object, and the objects still exist. Those of a deleted CRD do not. */
+static bool is_kind_hidden(const char *api_version, const struct error *not_found)
+{
+    bool is_builtin = !strchr(api_version, '.') || strstr(api_version, ".k8s.io/");
+    const char *text = not_found->details;
+    cleanup_json cJSON *details = text ? json_parse(text, strlen(text), NULL) : NULL;
+    return is_builtin && !json_str(details, "name");
+}
+
 /* --- finalizers --- */
 
 static bool remove_finalizer(struct gc *gc, const struct item *item, const char *finalizer,
@@ -181,6 +191,8 @@ static enum owner_state classify_owner(struct gc *gc, const struct item *item, c
         set_error(err, &e);
         return OWNER_UNKNOWN;
     }
+    if (!owner && is_kind_hidden(api_version, e))
+        return OWNER_UNKNOWN;
     if (!owner || strcmp(meta_uid(owner), uid) != 0) {
         pthread_mutex_lock(&gc->lock);
         gc_graph_note_absent_owner(&gc->graph, api_version, kind, namespaced ? item->ns : "", name,
@@ -335,6 +347,8 @@ static bool reconcile_deletion(struct controller *c, const char *key, struct err
     cleanup_json cJSON *live = kube_get(c->client, path, &e);
     if (!live && !kube_error_is(e, "NotFound"))
         return set_error(err, &e);
+    if (!live && is_kind_hidden(item.api_version, e))
+        return false;
     if (!live || strcmp(meta_uid(live), item.uid) != 0) {
         pthread_mutex_lock(&gc->lock);
         gc_graph_absent(&gc->graph, item.api_version, item.kind, item.ns, item.name, item.uid);
@@ -474,7 +488,7 @@ static bool shared_with_others(struct controller *c, const struct api_resource *
     struct informer *i;
     for (size_t n = 0; (i = manager_informer_at(c->manager, n, &api_version, &resource)); n++)
         if (same_resource(api_version, resource, r))
-            return true;
+            return informer_served(i) || !strcmp(api_version, r->api_version);
     return false;
 }
 
@@ -495,6 +509,7 @@ static void add_monitor(struct gc *gc, const struct api_resource *r)
     struct informer *i = informer_new(&(struct informer_options){.client = gc->deletions->client,
                                                                  .api_version = r->api_version,
                                                                  .resource = r->resource,
+                                                                 .optional = true,
                                                                  .fields = GRAPH_FIELDS});
     informer_add_handler(i, on_object, gc);
     pthread_mutex_lock(&gc->lock);
@@ -515,7 +530,7 @@ static void monitor_free(struct monitor *m)
     free(m->resource);
 }
 
-/* Resources that are served no more. */
+/* Resources that are served no more, or were not for a while: a new monitor lists them at once. */
 static void drop_monitors(struct gc *gc, const struct api_resources *served)
 {
     for (size_t i = 0; i < gc->monitor_count;) {
@@ -523,7 +538,7 @@ static void drop_monitors(struct gc *gc, const struct api_resources *served)
         for (size_t n = 0; n < served->count && !still; n++)
             still = strcmp(served->items[n].api_version, gc->monitors[i].api_version) == 0 &&
                     strcmp(served->items[n].resource, gc->monitors[i].resource) == 0;
-        if (still) {
+        if (still && informer_served(gc->monitors[i].informer)) {
             i++;
             continue;
         }
@@ -561,12 +576,12 @@ static bool reconcile_discovery(struct controller *c, const char *key, struct er
     if (!discover_resources(c->client, &found, err))
         return false;
     workqueue_add_after(c->queue, key, manager_config(c->manager)->discovery_period_ms);
+    if (!found.failed)
+        drop_monitors(gc, &found);
     for (size_t i = 0; i < found.count && !manager_stopping(c->manager); i++)
         if (followed(&found.items[i]) && !shared_with_others(c, &found.items[i]) &&
             !monitored(gc, &found.items[i]))
             add_monitor(gc, &found.items[i]);
-    if (!found.failed)
-        drop_monitors(gc, &found);
     if (found.failed && gc->resources.count > found.count)
         return true; /* what was known is more than what was learned */
     pthread_mutex_lock(&gc->lock);

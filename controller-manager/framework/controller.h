@@ -21,6 +21,9 @@ struct controller_type {
         *part_of;      /* name of the controller that this is a part of and chosen with; or NULL */
     const char *queue; /* name of the work queue in metrics, as in Kubernetes: "replicaset" */
     int workers;       /* threads that reconcile different keys at the same time */
+    /* A controller pauses while the API server lacks the resource of one of its informers, except
+     * for these, joined by commas; "*" is all. May be NULL. */
+    const char *works_without;
     /* Before the informers start: gets them from the manager, registers handlers, makes c->state.
      */
     void (*setup)(struct controller *c);
@@ -40,6 +43,8 @@ struct controller {
     struct kube_client *client;
     struct workqueue *queue;
     int workers;
+    struct informer **needed; /* see works_without */
+    size_t needed_count;
     void *state; /* the controller's own */
 };
 

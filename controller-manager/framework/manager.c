@@ -13,6 +13,7 @@
 #include "common/trace/span_step.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
+#include "common/base/text.h"
 #include "controller-manager/framework/cached_fields.h"
 #include "controller-manager/framework/accounts.h"
 #include "controller-manager/framework/names.h"
@@ -41,6 +42,7 @@ struct component_recorder {
 struct manager {
     struct manager_options options;
     size_t controller_count;
+    struct controller *in_setup;
     struct shared_informer *informers; /* unchanging after setup */
     size_t informer_count;
     struct component_recorder *recorders;
@@ -105,6 +107,16 @@ struct informer *manager_find_informer(struct manager *m, const char *api_versio
     return NULL;
 }
 
+static struct informer *note_need(struct controller *c, struct informer *i, const char *resource)
+{
+    const char *except = c->type->works_without;
+    if (!except || !(same_text(except, "*") || one_of(resource, except))) {
+        ARRAY_GROW(c->needed, c->needed_count);
+        c->needed[c->needed_count++] = i;
+    }
+    return i;
+}
+
 static struct informer *shared_informer(struct manager *m, const char *api_version,
                                         const char *resource, bool metadata_only)
 {
@@ -116,6 +128,7 @@ static struct informer *shared_informer(struct manager *m, const char *api_versi
                                        .resource = resource,
                                        .metadata_only = metadata_only,
                                        .consistent = true,
+                                       .optional = true,
                                        .shares_json = true};
     choose_cached_fields(&options);
     i = informer_new(&options);
@@ -127,13 +140,13 @@ static struct informer *shared_informer(struct manager *m, const char *api_versi
 
 struct informer *manager_informer(struct manager *m, const char *api_version, const char *resource)
 {
-    return shared_informer(m, api_version, resource, false);
+    return note_need(m->in_setup, shared_informer(m, api_version, resource, false), resource);
 }
 
 struct informer *manager_metadata_informer(struct manager *m, const char *api_version,
                                            const char *resource)
 {
-    return shared_informer(m, api_version, resource, true);
+    return note_need(m->in_setup, shared_informer(m, api_version, resource, true), resource);
 }
 
 struct informer *manager_informer_at(struct manager *m, size_t i, const char **api_version,
@@ -221,8 +234,10 @@ struct manager *manager_new(const struct manager_options *o,
                                 .workers = workers_of(type, o->worker_counts),
                                 .queue = workqueue_new(type->queue, RETRY_BASE_MS, RETRY_MAX_MS)};
     }
-    for (size_t i = 0; i < m->controller_count; i++)
-        m->controllers[i].type->setup(&m->controllers[i]);
+    for (size_t i = 0; i < m->controller_count; i++) {
+        m->in_setup = &m->controllers[i];
+        m->in_setup->type->setup(m->in_setup);
+    }
     return m;
 }
 
@@ -232,10 +247,18 @@ void controller_batch_after_write(struct controller *c, const char *key, int64_t
     workqueue_hold(c->queue, key, WRITE_TIMES * (time_monotonic_ms() - began_ms));
 }
 
+/* Objects that cannot be read may still exist, so a controller must not act on their absence. */
+static void wait_for_resources(const struct controller *c)
+{
+    for (size_t i = 0; i < c->needed_count; i++)
+        informer_wait_served(c->needed[i]);
+}
+
 static void *run_worker(void *p)
 {
     struct controller *c = p;
     char *key;
+    wait_for_resources(c);
     for (;;) {
         if (!workqueue_depth(c->queue))
             thread_release_stack();
@@ -244,6 +267,7 @@ static void *run_worker(void *p)
         cleanup_free char *owned = key;
         (void)owned;
         cleanup_error struct error *e = NULL;
+        wait_for_resources(c);
         struct pace pace = pace_begin();
         if (manager_stopping(c->manager)) {
             /* nothing more is begun */
@@ -265,38 +289,13 @@ static void *run_worker(void *p)
     }
 }
 
-/* Waits for an informer's first list. Kubernetes' apiserver may be older than ours, or have an API
- * turned off: such an informer is stopped, and its controllers see no objects. */
-static bool wait_unless_unserved(struct manager *m, const struct shared_informer *s)
-{
-    enum { POLL_MS = 2, ASK_EVERY = 250 };
-    cleanup_free char *path = kube_path_new(s->api_version, s->resource, NULL, NULL, NULL);
-    cleanup_free char *one = mem_printf("%s?limit=1", path);
-    for (int round = 1; !informer_synced(s->informer) && !manager_stopping(m); round++) {
-        time_sleep_ms(POLL_MS);
-        if (round % ASK_EVERY)
-            continue;
-        cleanup_error struct error *e = NULL;
-        cleanup_json cJSON *list = kube_get_metadata(m->options.client, one, &e);
-        if (list)
-            return informer_wait_synced(s->informer);
-        if (e->code == 404) {
-            log_warn("The API server does not serve a resource; its controllers stay idle",
-                     "apiVersion", s->api_version, "resource", s->resource);
-            informer_stop(s->informer);
-            return true;
-        }
-    }
-    return !manager_stopping(m);
-}
-
 static void *start_all(void *p)
 {
     struct manager *m = p;
     for (size_t i = 0; i < m->informer_count; i++)
         informer_start(m->informers[i].informer);
     for (size_t i = 0; i < m->informer_count; i++)
-        if (!wait_unless_unserved(m, &m->informers[i]))
+        if (!informer_wait_synced(m->informers[i].informer))
             return NULL;
     size_t total = 0;
     for (size_t i = 0; i < m->controller_count; i++)
@@ -360,6 +359,7 @@ void manager_free(struct manager *m)
         if (m->controllers[i].type->free_state)
             m->controllers[i].type->free_state(&m->controllers[i]);
     for (size_t i = 0; i < m->controller_count; i++) {
+        free(m->controllers[i].needed);
         workqueue_free(m->controllers[i].queue);
         if (m->controllers[i].client != m->options.client)
             kube_client_free(m->controllers[i].client);

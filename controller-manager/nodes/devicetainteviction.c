@@ -149,6 +149,7 @@ static void setup_device_taint_eviction(struct controller *c)
 
 const struct controller_type device_taint_eviction_controller = {
     .name = "device-taint-eviction-controller",
+    .works_without = "devicetaintrules",
     .queue = "device-taint-eviction",
     .workers = 1,
     .setup = setup_device_taint_eviction,

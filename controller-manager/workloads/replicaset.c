@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 #include "controller-manager/framework/claim.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/workloads/large_sets.h"
@@ -279,8 +280,10 @@ static cJSON *new_status(const struct replicas *r, const cJSON *set, const struc
     json_set_nonzero(status, "fullyLabeledReplicas", counts->labeled);
     json_set_nonzero(status, "readyReplicas", counts->ready);
     json_set_nonzero(status, "availableReplicas", counts->available);
-    if (r->kind->counts_terminating)
+    if (r->kind->counts_terminating && feature_enabled(FEATURE_DeploymentReplicaSetTerminatingReplicas))
         json_set_int(status, "terminatingReplicas", counts->terminating);
+    else
+        json_remove(status, "terminatingReplicas");
     json_set_nonzero(status, "observedGeneration", meta_generation(set));
     return status;
 }

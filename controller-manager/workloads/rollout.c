@@ -11,6 +11,7 @@
 #include "common/base/mem.h"
 #include "common/base/sort.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 #include "controller-manager/framework/objects.h"
 
 enum { REVISION_HISTORY_LENGTH = 2000 };
@@ -413,6 +414,15 @@ void deployment_condition_set(cJSON *status, const char *type, const char *value
     cJSON_AddItemToArray(json_ensure_array(status, "conditions"), c);
 }
 
+/* A ReplicaSet that has been synced lacks the count if the apiserver drops it. */
+static bool knows_terminating(cJSON *const *sets, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (status_count(sets[i], "observedGeneration") && !json_path(sets[i], "status.terminatingReplicas"))
+            return false;
+    return feature_enabled(FEATURE_DeploymentReplicaSetTerminatingReplicas);
+}
+
 cJSON *deployment_status(const cJSON *deployment, cJSON *const *all_sets, size_t count,
                          const cJSON *new_set)
 {
@@ -426,7 +436,10 @@ cJSON *deployment_status(const cJSON *deployment, cJSON *const *all_sets, size_t
     json_set_nonzero(status, "readyReplicas", sum_status(all_sets, count, "readyReplicas"));
     json_set_nonzero(status, "availableReplicas", available);
     json_set_nonzero(status, "unavailableReplicas", unavailable > 0 ? unavailable : 0);
-    json_set_int(status, "terminatingReplicas", sum_status(all_sets, count, "terminatingReplicas"));
+    if (knows_terminating(all_sets, count))
+        json_set_int(status, "terminatingReplicas", sum_status(all_sets, count, "terminatingReplicas"));
+    else
+        json_remove(status, "terminatingReplicas");
     if (available >= spec_replicas(deployment) - max_unavailable(deployment))
         deployment_condition_set(status, "Available", "True", "MinimumReplicasAvailable",
                                  "Deployment has minimum availability.", NULL);
