@@ -4,42 +4,76 @@
  * second write.
  * https://kubernetes.io/docs/tasks/manage-kubernetes-objects/storage-version-migration/ */
 #include <string.h>
-#include <unistd.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/base/text.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/framework/discovery.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/framework/requests.h"
+#include "controller-manager/cleanup/migrated_definition.h"
 
-#define API             "storagemigration.k8s.io/v1beta1"
-#define MIGRATIONS      "storageversionmigrations"
-#define DEFINITIONS_API "apiextensions.k8s.io/v1"
-#define DEFINITIONS     "customresourcedefinitions"
+#define API        "storagemigration.k8s.io/v1"
+#define MIGRATIONS "storageversionmigrations"
+#define RUNNING    "The migration is running"
 enum {
     PAGE_SIZE = 500,
     DISCOVERY_SECONDS = 60, /* a resource that is not served by then does not exist */
-    SETTLE_MS = 5000,       /* for all apiservers to hear of a new storage version */
+    DISCOVERY_RETRY_MS = 3000,
+    SETTLE_MS = 5000, /* for all apiservers to hear of a new storage version */
+    PROGRESS_MS = 5000,
 };
 
-/* type: Running, Succeeded or Failed. version: NULL, or the resource's when it begins. */
-static bool write_state(struct controller *c, const cJSON *migration, const char *type,
-                        const char *message, const char *version, struct error **err)
+/* One attempt at a migration. */
+struct run {
+    struct controller *c;
+    cJSON *migration;
+    size_t total, left; /* objects */
+};
+
+/* --- the status --- */
+
+/* Writes this controller's conditions, and leaves those of others alone. */
+static bool write_status(const struct run *x, struct error **err)
 {
-    bool running = !strcmp(type, "Running");
-    cleanup_free char *reason =
-        mem_printf("StorageVersionMigration%s", running ? "InProgress" : type);
     cleanup_json cJSON *patch = cJSON_CreateObject();
-    cJSON *conditions = json_ensure_array(patch, "status.conditions");
-    json_set_str(patch, "metadata.uid", meta_uid(migration));
-    json_set_str(patch, "status.resourceVersion", version);
-    condition_set(conditions, "Running", running ? "True" : "False", reason, "");
-    if (!running)
-        condition_set(conditions, type, "True", reason, message);
-    cleanup_free char *path = kube_path_new(API, MIGRATIONS, NULL, meta_name(migration), "status");
-    cleanup_json cJSON *answer = kube_merge_patch(c->client, path, patch, err);
+    json_set_str(patch, "metadata.uid", meta_uid(x->migration));
+    const cJSON *condition;
+    cJSON_ArrayForEach (condition, json_path(x->migration, "status.conditions"))
+        if (one_of(json_str_or(condition, "type", ""), "Running,Succeeded,Failed"))
+            cJSON_AddItemToArray(conditions_ensure(patch), json_dup(condition));
+    json_set_str(patch, "status.resourceVersion", json_str(x->migration, "status.resourceVersion"));
+    cleanup_free char *path = kube_path_new(informer_api_version(x->c->state), MIGRATIONS, NULL,
+                                            meta_name(x->migration), "status");
+    cleanup_json cJSON *answer = kube_request(x->c->client, "PATCH", path,
+                                              "application/strategic-merge-patch+json", patch, err);
     return answer != NULL;
+}
+
+/* `failure` is one that will be retried, or NULL. */
+static bool write_running(const struct run *x, const struct error *failure, struct error **err)
+{
+    cleanup_buf struct buf message = {0};
+    buf_adds(&message, RUNNING);
+    if (x->left)
+        buf_printf(&message, ", %zu/%zu objects not yet migrated", x->left, x->total);
+    if (failure)
+        buf_printf(&message, "; transient error: %s", failure->message);
+    condition_set(conditions_ensure(x->migration), "Running", "True", "MigrationRunning",
+                  message.data);
+    return write_status(x, err);
+}
+
+/* type: Succeeded or Failed. */
+static bool write_end(const struct run *x, const char *type, const char *message,
+                      struct error **err)
+{
+    cleanup_free char *reason = mem_printf("StorageVersionMigration%s", type);
+    cJSON *conditions = conditions_ensure(x->migration);
+    condition_set(conditions, "Running", "False", "MigrationCompleted", "Migration completed");
+    condition_set(conditions, type, "True", reason, message);
+    return write_status(x, err);
 }
 
 /* --- the objects --- */
@@ -62,12 +96,12 @@ static cJSON *list_page(struct controller *c, const struct api_resource *r, int 
 
 /* Appends the path of each object, with its NUL. All are listed first: the token of a page would
  * not outlast the writes of a large resource. */
-static bool list_paths(struct controller *c, const struct api_resource *r, struct buf *paths,
+static bool list_paths(struct run *x, const struct api_resource *r, struct buf *paths,
                        struct error **err)
 {
     cleanup_buf struct buf token = {0};
     do {
-        cleanup_json cJSON *page = list_page(c, r, PAGE_SIZE, buf_str(&token), err);
+        cleanup_json cJSON *page = list_page(x->c, r, PAGE_SIZE, buf_str(&token), err);
         const cJSON *o;
         if (!page)
             return false;
@@ -75,6 +109,7 @@ static bool list_paths(struct controller *c, const struct api_resource *r, struc
             cleanup_free char *path = kube_path_new(
                 r->api_version, r->resource, r->namespaced ? meta_ns(o) : NULL, meta_name(o), NULL);
             buf_add(paths, path, strlen(path) + 1);
+            x->left = ++x->total;
         }
         buf_clear(&token);
         buf_adds(&token, json_str_or(page, "metadata.continue", ""));
@@ -83,61 +118,70 @@ static bool list_paths(struct controller *c, const struct api_resource *r, struc
 }
 
 /* False without an error when the migration is no longer wanted. */
-static bool rewrite_objects(struct controller *c, const cJSON *migration,
-                            const struct api_resource *r, struct error **err)
+static bool rewrite_objects(struct run *x, const struct api_resource *r, struct error **err)
 {
     cleanup_buf struct buf paths = {0};
     cleanup_json cJSON *nothing = cJSON_CreateObject();
-    if (!list_paths(c, r, &paths, err))
+    if (!list_paths(x, r, &paths, err))
         return false;
-    for (size_t at = 0; at < paths.len && is_wanted(c, migration);
-         at += strlen(paths.data + at) + 1) {
+    int64_t reported_ms = time_monotonic_ms();
+    for (size_t at = 0; at < paths.len && is_wanted(x->c, x->migration);
+         at += strlen(paths.data + at) + 1, x->left--) {
+        if (time_monotonic_ms() - reported_ms >= PROGRESS_MS) {
+            write_running(x, NULL, NULL);
+            reported_ms = time_monotonic_ms();
+        }
         cleanup_error struct error *e = NULL;
-        cleanup_json cJSON *answer = kube_merge_patch(c->client, paths.data + at, nothing, &e);
+        cleanup_json cJSON *answer = kube_merge_patch(x->c->client, paths.data + at, nothing, &e);
         if (!write_settled(answer != NULL, &e, "NotFound", err))
             return false;
     }
-    return is_wanted(c, migration);
+    return is_wanted(x->c, x->migration);
 }
 
 /* --- a migration --- */
 
-/* A conflict when the definition has changed since it was read. */
-static bool trim_stored_versions(struct controller *c, cJSON *definition, struct error **err)
+static bool record_resource_version(struct run *x, const struct api_resource *r, struct error **err)
 {
-    const cJSON *v;
-    cJSON *stored = cJSON_CreateArray();
-    cJSON_ArrayForEach (v, json_path(definition, "spec.versions")) {
-        if (json_bool(v, "storage", false))
-            cJSON_AddItemToArray(stored, cJSON_CreateString(json_str_or(v, "name", "")));
-    }
-    json_set(definition, "status.storedVersions", stored);
-    cleanup_json cJSON *answer =
-        update_status(c->client, DEFINITIONS_API, DEFINITIONS, definition, err);
-    return answer != NULL;
+    if (json_str(x->migration, "status.resourceVersion"))
+        return true;
+    cleanup_json cJSON *page = list_page(x->c, r, 1, "", err);
+    json_set_str(x->migration, "status.resourceVersion",
+                 json_str(page, "metadata.resourceVersion"));
+    return page && write_status(x, err);
 }
 
-static bool migrate_resource(struct controller *c, const cJSON *migration,
-                             const struct api_resource *r, struct error **err)
+static void wait_for_apiservers(const struct run *x, const cJSON *definition)
 {
-    if (!condition_is(migration, "Running", "True")) {
-        cleanup_json cJSON *page = list_page(c, r, 1, "", err);
-        if (!page || !write_state(c, migration, "Running", "",
-                                  json_str(page, "metadata.resourceVersion"), err))
-            return false;
-    }
-    cleanup_free char *name = mem_printf("%s.%s", r->resource, r->group);
-    cleanup_free char *path = kube_path_new(DEFINITIONS_API, DEFINITIONS, NULL, name, NULL);
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *definition = kube_get(c->client, path, &e);
-    if (!write_settled(definition != NULL, &e, "NotFound", err))
-        return false;
     bool has_old_versions = cJSON_GetArraySize(json_path(definition, "status.storedVersions")) > 1;
     int64_t settled = time_monotonic_ms() + SETTLE_MS;
-    while (has_old_versions && time_monotonic_ms() < settled && is_wanted(c, migration))
+    while (has_old_versions && time_monotonic_ms() < settled && is_wanted(x->c, x->migration))
         time_sleep_ms(100);
-    return rewrite_objects(c, migration, r, err) &&
-           (!has_old_versions || trim_stored_versions(c, definition, err));
+}
+
+static bool migrate_resource(struct run *x, const struct api_resource *r, struct error **err)
+{
+    struct kube_client *client = x->c->client;
+    cleanup_json cJSON *definition = NULL;
+    if (!migrated_definition_begin(client, r, meta_name(x->migration), &definition, err))
+        return false;
+    wait_for_apiservers(x, definition);
+    cleanup_error struct error *e = NULL;
+    if (record_resource_version(x, r, &e) && rewrite_objects(x, r, &e))
+        return migrated_definition_end(client, definition, true, err) &&
+               write_end(x, "Succeeded", "Migration completed", err);
+    if (!is_wanted(x->c, x->migration) || !e)
+        return manager_stopping(x->c->manager) ||
+               migrated_definition_end(client, definition, false, err);
+    if (e->code != 400 && e->code != 403 && e->code != 405 && e->code != 422) {
+        write_running(x, e, NULL);
+        return write_settled(false, &e, NULL, err);
+    }
+    cleanup_free char *message =
+        mem_printf("%zu/%zu not yet migrated. migration encountered unhandled error: %s", x->left,
+                   x->total, e->message);
+    return migrated_definition_end(client, definition, false, err) &&
+           write_end(x, "Failed", message, err);
 }
 
 static const struct api_resource *find_resource(const struct api_resources *all, const cJSON *named)
@@ -149,54 +193,49 @@ static const struct api_resource *find_resource(const struct api_resources *all,
     return NULL;
 }
 
-static bool run_migration(struct controller *c, const cJSON *migration, struct error **err)
+static bool run_migration(struct run *x, struct error **err)
 {
     cleanup_resources struct api_resources all = {0};
-    if (!discover_resources(c->client, &all, err))
+    if ((!condition_is(x->migration, "Running", "True") && !write_running(x, NULL, err)) ||
+        !discover_resources(x->c->client, &all, err))
         return false;
-    const struct api_resource *r = find_resource(&all, json_path(migration, "spec.resource"));
-    if (!r)
-        return time_now_seconds() - meta_created(migration) >= DISCOVERY_SECONDS &&
-               write_state(c, migration, "Failed", "resource not found", NULL, err);
-    cleanup_error struct error *e = NULL;
-    if (migrate_resource(c, migration, r, &e))
-        return write_state(c, migration, "Succeeded", "", NULL, err);
-    if (e && (e->code == 400 || e->code == 403 || e->code == 405 || e->code == 422))
-        return write_state(c, migration, "Failed", error_message(e), NULL, err);
-    return e && write_settled(false, &e, NULL, err);
+    const struct api_resource *r = find_resource(&all, json_path(x->migration, "spec.resource"));
+    if (r)
+        return migrate_resource(x, r, err);
+    if (time_now_seconds() - meta_created(x->migration) >= DISCOVERY_SECONDS)
+        return write_end(x, "Failed", "resource does not exist in discovery", err);
+    workqueue_add_after(x->c->queue, meta_name(x->migration), DISCOVERY_RETRY_MS);
+    return true;
 }
 
 /* Asks the API: the informer may not show yet that it has ended. */
 static bool sync_migration(struct controller *c, const char *key, struct error **err)
 {
-    cleanup_free char *path = kube_path_new(API, MIGRATIONS, NULL, key, NULL);
+    cleanup_free char *path =
+        kube_path_new(informer_api_version(c->state), MIGRATIONS, NULL, key, NULL);
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *migration = kube_get(c->client, path, &e);
+    cleanup_json cJSON *migration = get_or_list(c->client, path, &e);
     if (!migration)
         return write_settled(false, &e, "NotFound", err);
-    return condition_is(migration, "Succeeded", "True") ||
-           condition_is(migration, "Failed", "True") || run_migration(c, migration, err);
+    if (condition_is(migration, "Succeeded", "True") || condition_is(migration, "Failed", "True") ||
+        run_migration(&(struct run){.c = c, .migration = migration}, &e))
+        return true;
+    /* If the migration or its resource has just been deleted, the retry finds that out quietly. */
+    return !kube_error_is(e, "NotFound") && write_settled(false, &e, NULL, err);
 }
 
-/* Its state is an informer of its own: where this API is not served, the others must not wait for
- * it. */
+/* The spec cannot change, and a report of progress must not cut a back-off short. */
+static void on_migration(void *controller, enum informer_event event, const struct kube_object *old,
+                         const struct kube_object *new_object)
+{
+    if (event == INFORMER_ADDED)
+        controller_enqueue_object(controller, event, old, new_object);
+}
+
 static void setup_migrations(struct controller *c)
 {
-    c->state = informer_new(&(struct informer_options){.client = manager_config(c->manager)->client,
-                                                       .api_version = API,
-                                                       .resource = MIGRATIONS,
-                                                       .metadata_only = true});
-    informer_add_handler(c->state, controller_enqueue_object, c);
-}
-
-static void start_migrations(struct controller *c)
-{
-    informer_start(c->state);
-}
-
-static void free_migrations(struct controller *c)
-{
-    informer_free(c->state);
+    c->state = manager_metadata_informer(c->manager, API, MIGRATIONS);
+    informer_add_handler(c->state, on_migration, c);
 }
 
 const struct controller_type storage_version_migrator = {
@@ -204,7 +243,5 @@ const struct controller_type storage_version_migrator = {
     .queue = "storage_version_migrator",
     .workers = 1,
     .setup = setup_migrations,
-    .start = start_migrations,
     .reconcile = sync_migration,
-    .free_state = free_migrations,
 };
