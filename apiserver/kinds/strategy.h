@@ -14,6 +14,8 @@ bool workload_prepare(cJSON *object, const cJSON *old, const struct subresource 
 /* autoscaling/v2 HorizontalPodAutoscalers and their v1 form (autoscaling/versions.c). */
 bool autoscaler_prepare(cJSON *object, const cJSON *old, const struct subresource *sub,
                         struct error **err);
+bool autoscaler_v1_prepare(cJSON *object, const cJSON *old, const struct subresource *sub,
+                           struct error **err);
 cJSON *autoscaler_v1_from_v2(const struct resource *r, const cJSON *stored);
 cJSON *autoscaler_v2_from_v1(const struct resource *r, const cJSON *object);
 /* ValidatingAdmissionPolicies: status.typeChecking. */

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/kinds/kind.h"
 #include "common/api/quantity.h"
+#include "common/program/features.h"
 
 /* --- HorizontalPodAutoscaler --- */
 
@@ -296,9 +297,11 @@ static void validate_horizontalpodautoscaler(const cJSON *object, const cJSON *o
     (void)sub;
     const cJSON *spec = json_get(object, "spec"), *old_spec = json_get(old, "spec");
     int64_t min = json_int(spec, "minReplicas", 1), max = json_int(spec, "maxReplicas", 0);
-    if (min < 1)
+    int least =
+        feature_enabled(FEATURE_HPAScaleToZero) || !json_int(old_spec, "minReplicas", 1) ? 0 : 1;
+    if (min < least)
         field_invalid_int(e, PATH_CHILD(SPEC, "minReplicas"), min,
-                          "must be greater than or equal to 1");
+                          "must be greater than or equal to %d", least);
     if (!max)
         field_required(e, PATH_CHILD(SPEC, "maxReplicas"), "must be set and greater than 0");
     else if (max < 1)
@@ -312,8 +315,15 @@ static void validate_horizontalpodautoscaler(const cJSON *object, const cJSON *o
     const struct field_path metrics = {SPEC, "metrics", NULL, 0};
     const enum reference_rule described = described_rule(old_spec);
     int i = 0;
-    EACH (m, json_get(spec, "metrics"))
+    bool measures_without_pods = false;
+    EACH (m, json_get(spec, "metrics")) {
         check_metric(m, described, PATH_INDEX(&metrics, i++), e);
+        measures_without_pods |= one_of(text_of(m, "type"), "Object,External");
+    }
+    if (!min && !measures_without_pods)
+        field_forbidden(
+            e, &metrics,
+            "must specify at least one Object or External metric to support scaling to zero replicas");
 }
 
 static struct resource resource_horizontalpodautoscalers = {
@@ -333,6 +343,7 @@ static struct resource resource_horizontalpodautoscalers = {
     .has_status = true,
     .prepare = autoscaler_prepare,
     .set_defaults = default_horizontalpodautoscaler,
+    .defaults_stored = true, /* a behavior that was written through v1 */
     .validate = validate_horizontalpodautoscaler,
 };
 
@@ -387,7 +398,7 @@ static struct resource resource_horizontalpodautoscalers_v1 = {
     .storage_prefix = "horizontalpodautoscalers",
     .columns = columns_horizontalpodautoscaler,
     .has_status = true,
-    .prepare = workload_prepare,
+    .prepare = autoscaler_v1_prepare,
     .set_defaults = default_horizontalpodautoscaler_v1,
 };
 

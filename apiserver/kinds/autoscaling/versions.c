@@ -4,9 +4,12 @@
 #include <ctype.h>
 #include <string.h>
 #include "apiserver/kinds/strategy.h"
+#include "apiserver/schema/versioned.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/quantity.h"
+#include "common/program/features.h"
+#include "common/base/strmap.h"
 
 #define METRICS         "autoscaling.alpha.kubernetes.io/metrics"
 #define CURRENT_METRICS "autoscaling.alpha.kubernetes.io/current-metrics"
@@ -204,6 +207,14 @@ static void add_metrics_v1(cJSON *o, const cJSON *stored)
     annotate(o, CURRENT_METRICS, current);
 }
 
+static void annotate_behavior_and_conditions(cJSON *o, const cJSON *stored)
+{
+    const cJSON *behavior = json_path(stored, "spec.behavior");
+    cleanup_json cJSON *capital = behavior ? with_initials(behavior, toupper) : NULL;
+    annotate(o, BEHAVIOR, capital);
+    annotate(o, CONDITIONS, json_path(stored, "status.conditions"));
+}
+
 cJSON *autoscaler_v1_from_v2(const struct resource *r, const cJSON *stored)
 {
     (void)r;
@@ -214,10 +225,7 @@ cJSON *autoscaler_v1_from_v2(const struct resource *r, const cJSON *stored)
     for (size_t i = 0; i < ARRAY_LEN(unknown); i++)
         json_remove(o, unknown[i]);
     add_metrics_v1(o, stored);
-    const cJSON *behavior = json_path(stored, "spec.behavior");
-    cleanup_json cJSON *capital = behavior ? with_initials(behavior, toupper) : NULL;
-    annotate(o, BEHAVIOR, capital);
-    annotate(o, CONDITIONS, json_path(stored, "status.conditions"));
+    annotate_behavior_and_conditions(o, stored);
     if (json_get(o, "status"))
         json_set_int(o, "status.currentReplicas", json_int(o, "status.currentReplicas", 0));
     return o;
@@ -270,11 +278,51 @@ cJSON *autoscaler_v2_from_v1(const struct resource *r, const cJSON *object)
 
 /* --- both --- */
 
+/* Compares v2's specs, because v1 has part of its spec in annotations. */
+static void count_generation(cJSON *object, const cJSON *v2, const cJSON *old_v2)
+{
+    if (feature_enabled(FEATURE_HPAGeneration) && !(old_v2 && json_equal_at(v2, old_v2, "spec")))
+        json_set_int(object, "metadata.generation", json_int(old_v2, "metadata.generation", 0) + 1);
+}
+
 bool autoscaler_prepare(cJSON *object, const cJSON *old, const struct subresource *sub,
                         struct error **err)
 {
     static const char *const left_over[] = {METRICS, CURRENT_METRICS, BEHAVIOR, CONDITIONS};
     for (size_t i = 0; i < ARRAY_LEN(left_over); i++) /* v2 has fields for them */
         cJSON_Delete(take_annotation(object, left_over[i]));
+    count_generation(object, object, old);
+    return workload_prepare(object, old, sub, err);
+}
+
+static bool remember_field(void *names, const struct schema_field *field, const cJSON *value,
+                           const struct field_path *path)
+{
+    (void)value, (void)path;
+    strmap_add(names, field->name);
+    return true;
+}
+
+static bool is_remembered(void *names, const struct schema_field *field, const cJSON *value,
+                          const struct field_path *path)
+{
+    (void)value, (void)path;
+    return strmap_has(names, field->name);
+}
+
+/* Also drops the disabled fields that arrive in annotations, unless the old object has them. */
+bool autoscaler_v1_prepare(cJSON *object, const cJSON *old, const struct subresource *sub,
+                           struct error **err)
+{
+    const struct resource *stored = resource_find("autoscaling", "v2", "horizontalpodautoscalers");
+    cleanup_json cJSON *v2 = autoscaler_v2_from_v1(stored, object);
+    cleanup_json cJSON *old_v2 = old ? autoscaler_v2_from_v1(stored, old) : NULL;
+    cleanup_strmap struct strmap used = {0};
+    if (old_v2)
+        schema_visit_restricted(stored->type, old_v2, FIELD_DISABLED, remember_field, &used);
+    schema_visit_restricted(stored->type, v2, FIELD_DISABLED, is_remembered, &used);
+    annotate_behavior_and_conditions(object, v2);
+    stored->set_defaults(v2); /* as the old object has them */
+    count_generation(object, v2, old_v2);
     return workload_prepare(object, old, sub, err);
 }

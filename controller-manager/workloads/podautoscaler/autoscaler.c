@@ -15,6 +15,7 @@
 #include "common/base/strmap.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/framework/pod_index.h"
@@ -22,11 +23,12 @@
 #include "controller-manager/workloads/podautoscaler/sources.h"
 #include "controller-manager/workloads/podautoscaler/target.h"
 #include "controller-manager/framework/requests.h"
+#include "controller-manager/framework/claim.h"
 
 #define API      "autoscaling/v2"
 #define RESOURCE "horizontalpodautoscalers"
 
-enum { CONFLICT_TRIES = 5 };
+enum { CONFLICT_TRIES = 5, STALE_CACHE_RECHECK_MS = 100 };
 
 /* What is known of an autoscaler beside its object. */
 struct memory {
@@ -37,6 +39,7 @@ struct memory {
 struct autoscalers {
     struct informer *autoscalers, *pods;
     struct recorder *recorder;
+    struct expectations *written; /* a stale status would lack ScaledToZero */
     struct kind_finder kinds;
     pthread_mutex_t lock; /* of the memories, but for the histories */
     struct strmap memories;
@@ -253,6 +256,8 @@ static bool write_status(struct look *x, const cJSON *before, struct error **err
     for (int try = 1;; try++) {
         cleanup_error struct error *e = NULL;
         cleanup_json cJSON *answer = update_status(x->c->client, API, RESOURCE, object, &e);
+        if (answer)
+            expectations_wrote(x->s->written, x->key, meta_version(answer));
         if (answer || kube_error_is(e, "NotFound"))
             return true;
         bool again = kube_error_is(e, "Conflict") && try < CONFLICT_TRIES;
@@ -273,10 +278,38 @@ static void set_sizes(struct look *x, int64_t desired, const cJSON *statuses)
     cJSON *status = json_get(x->hpa, "status");
     json_set_int(status, "currentReplicas", x->target.replicas);
     json_set_int(status, "desiredReplicas", desired);
+    json_set_nonzero(status, "observedGeneration",
+                     feature_enabled(FEATURE_HPAGeneration) ? meta_generation(x->hpa) : 0);
     if (statuses->child)
         json_set(status, "currentMetrics", json_dup(statuses));
     else if (!cJSON_IsNull(json_get(status, "currentMetrics")))
         json_remove(status, "currentMetrics");
+}
+
+/* --- zero replicas ---
+ * The condition ScaledToZero distinguishes a workload that waits for load from one that a user has
+ * paused (KEP-2021). */
+
+static bool may_scale_from_zero(const struct look *x)
+{
+    if (!version_reached(36) && feature_enabled(FEATURE_HPAScaleToZero) &&
+        !json_int(x->hpa, "spec.minReplicas", 1))
+        return true; /* these versions have no way to pause */
+    return condition_is(x->hpa, "ScaledToZero", "True");
+}
+
+/* Comes before the scaling: a crash between the two writes must not leave the workload paused. */
+static bool write_scaled_to_zero(struct look *x, struct error **err)
+{
+    set_condition(x, "ScaledToZero", true, "ScaledToZero",
+                  "the HPA controller scaled the workload to zero");
+    return write_status(x, NULL, err);
+}
+
+static void set_not_scaled_to_zero(struct look *x)
+{
+    set_condition(x, "ScaledToZero", false, "NotScaledToZero",
+                  "the HPA controller did not scale the workload to zero");
 }
 
 /* --- one look --- */
@@ -320,6 +353,8 @@ static bool resize_target(struct look *x, const struct decision *d, struct error
     char now[TIME_TEXT_MAX];
     int64_t before = x->target.replicas;
     cleanup_error struct error *e = NULL;
+    if (!d->replicas && !write_scaled_to_zero(x, err))
+        return false;
     if (!scale_target_resize(x->c->client, &x->target, d->replicas, &e)) {
         recorder_event(x->s->recorder, x->hpa, "Warning", "FailedRescale",
                        "New size: %lld; reason: %s; error: %s", (long long)d->replicas, d->why,
@@ -333,6 +368,8 @@ static bool resize_target(struct look *x, const struct decision *d, struct error
     cleanup_free char *message = mem_printf(
         "the HPA controller was able to update the target scale to %lld", (long long)d->replicas);
     set_condition(x, "AbleToScale", true, "SucceededRescale", message);
+    if (d->replicas && feature_enabled(FEATURE_HPAScaleToZero))
+        set_not_scaled_to_zero(x);
     recorder_event(x->s->recorder, x->hpa, "Normal", "SuccessfulRescale",
                    "New size: %lld; reason: %s", (long long)d->replicas, d->why);
     scaling_history_changed(&x->memory->history, json_path(x->hpa, "spec.behavior"), before,
@@ -369,7 +406,9 @@ static bool decide_replicas(struct look *x, cJSON *statuses, struct decision *ou
     int64_t min = json_int(x->hpa, "spec.minReplicas", 1),
             max = json_int(x->hpa, "spec.maxReplicas", 0), current = x->target.replicas;
     out->replicas = current;
-    if (!current) {
+    if (current && condition_is(x->hpa, "ScaledToZero", "True"))
+        set_not_scaled_to_zero(x);
+    if (!current && !may_scale_from_zero(x)) {
         set_condition(x, "ScalingActive", false, "ScalingDisabled",
                       "scaling is disabled since the replica count of the target is zero");
     } else if (current > max) {
@@ -436,8 +475,13 @@ static bool sync_autoscaler(struct controller *c, const char *key, struct error 
     struct autoscalers *s = c->state;
     (void)
         err; /* a failure is seen in the conditions, and tried again when all is looked at again */
+    if (!expectations_met(s->written, key, s->autoscalers)) {
+        workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS);
+        return true;
+    }
     cleanup_object struct kube_object *hpa = informer_get(s->autoscalers, key);
     if (!hpa || meta_deleting(hpa->json)) {
+        expectations_forget(s->written, key);
         forget_autoscaler(s, key);
         return true;
     }
@@ -479,6 +523,7 @@ static void setup_autoscalers(struct controller *c)
     pthread_mutex_init(&s->lock, NULL);
     pthread_mutex_init(&s->kinds.lock, NULL);
     s->kinds.client = c->client;
+    s->written = expectations_new();
     s->recorder = manager_recorder(c->manager, "horizontal-pod-autoscaler");
     s->autoscalers = manager_informer(c->manager, API, RESOURCE);
     s->pods = manager_informer(c->manager, "v1", "pods");
@@ -489,6 +534,7 @@ static void setup_autoscalers(struct controller *c)
 static void free_autoscalers(struct controller *c)
 {
     struct autoscalers *s = c->state;
+    expectations_free(s->written);
     strmap_clear(&s->memories, memory_free);
     api_resources_clear(&s->kinds.known.resources);
     pthread_mutex_destroy(&s->kinds.lock);

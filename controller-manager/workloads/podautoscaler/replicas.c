@@ -279,6 +279,10 @@ bool replicas_for_total(const struct replica_question *q, int64_t value, int64_t
 {
     double ratio = (double)value / (double)wanted;
     *out = (struct replica_answer){.replicas = q->current, .average = value};
+    if (!q->current) {
+        out->replicas = whole_replicas(ratio);
+        return true;
+    }
     if (is_within(&q->tolerances, ratio))
         return true;
     if (!some_pods(pods, err)) {

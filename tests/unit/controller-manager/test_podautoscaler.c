@@ -397,6 +397,50 @@ START_TEST(metrics_of_other_apis)
 }
 END_TEST
 
+static void set_queue_length(struct cluster *c, int length)
+{
+    cleanup_free char *answer = mem_printf("{\"items\":[{\"value\":\"%d\"}]}", length);
+    pthread_mutex_lock(&c->api->lock);
+    adapter_set(0, "/apis/external.metrics.k8s.io/v1beta1/namespaces/x/queue", answer);
+    pthread_mutex_unlock(&c->api->lock);
+}
+
+START_TEST(scales_to_zero_and_back_unless_paused)
+{
+    static const char *const targets[] = {"\"type\":\"Value\",\"value\":\"10\"",
+                                          "\"type\":\"AverageValue\",\"averageValue\":\"10\""};
+    cleanup_free char *metric = mem_printf(
+        "{\"type\":\"External\",\"external\":{\"metric\":{\"name\":\"queue\"},\"target\":{%s}}}",
+        targets[_i]);
+    struct cluster *c = begin();
+    set_queue_length(c, 0);
+    add_target(c, "apps/v1/deployments", "Deployment", "web", 0);
+    add_pod(c, "web", "web-1", "0");
+    add_autoscaler(c, "web", "apps/v1", "Deployment", "web", metric);
+    fake_change(c->api, HPAS, "x", "web", "{\"spec\":{\"minReplicas\":0}}");
+    fake_change(c->api, "apps/v1/deployments", "x", "web", "{\"spec\":{\"replicas\":1}}");
+    fake_eventually(replicas_are(c, "0"));
+    ck_assert(condition_says(c, "web", "ScaledToZero", "True ScaledToZero"));
+
+    set_queue_length(c, _i ? 25 : 10); /* on target, which is no reason to stay at zero */
+    fake_eventually(replicas_are(c, _i ? "3" : "1"));
+    fake_eventually(condition_says(c, "web", "ScaledToZero", "False NotScaledToZero"));
+
+    set_queue_length(c, 0);
+    fake_eventually(replicas_are(c, "0"));
+    fake_change(c->api, HPAS, "x", "web", "{\"spec\":{\"minReplicas\":2}}");
+    fake_eventually(replicas_are(c, "2"));
+
+    set_queue_length(c, 40);
+    fake_eventually(replicas_are(c, "4"));
+    fake_change(c->api, HPAS, "x", "web", "{\"spec\":{\"minReplicas\":0}}");
+    fake_change(c->api, "apps/v1/deployments", "x", "web", "{\"spec\":{\"replicas\":0}}");
+    fake_eventually(condition_says(c, "web", "ScalingActive", "False ScalingDisabled"));
+    ck_assert(replicas_are(c, "0"));
+    cluster_free(c);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("autoscalers");
@@ -406,6 +450,7 @@ int main(void)
     tcase_add_test(t, a_scale_to_zero_during_a_look_stays);
     tcase_add_test(t, custom_resources_and_the_smallest_problem);
     tcase_add_test(t, metrics_of_other_apis);
+    tcase_add_loop_test(t, scales_to_zero_and_back_unless_paused, 0, 2);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
