@@ -13,7 +13,7 @@ enum { FORWARDING_MAX = 128, ANSWER_MS = 60000 };
 bool aggregator_takes(const struct api_request *req)
 {
     cleanup_remote struct remote_api *r = remote_find(req->info.path);
-    return r != NULL;
+    return r || remote_displaces(req->info.path);
 }
 
 /* prefixes: joined by commas, or NULL. */
@@ -105,6 +105,8 @@ void aggregator_forward(struct api_request *req)
     if (r && atomic_fetch_add(&r->forwarding, 1) >= FORWARDING_MAX) {
         error_set(&err, 429, "TooManyRequests", "too many requests are waiting for %s", r->name);
         err->details = mem_strdup("{\"retryAfterSeconds\":1}");
+    } else if (!r && remote_displaces(req->info.path)) {
+        api_error_unknown_path(&err);
     } else {
         forward_to(r, req, &err);
     }

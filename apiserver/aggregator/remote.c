@@ -1,3 +1,6 @@
+/* The current set of APIServices that name a Service, and which paths belong to them. The
+ * controller replaces the set as a whole. Requests hold a reference to their entry, so an
+ * APIService can change while they are being forwarded. */
 #include "apiserver/aggregator/remote.h"
 #include <string.h>
 #include "apiserver/backend/client_config.h"
@@ -141,4 +144,13 @@ struct remote_api *remote_find(const char *path)
             found = remote_hold(current.items[i]);
     pthread_mutex_unlock(&mutex);
     return found;
+}
+
+bool remote_displaces(const char *path)
+{
+    if (!after_segment(path, "apis/metrics.k8s.io/v1"))
+        return false;
+    cleanup_remote struct remote_api *beta = remote_find("/apis/metrics.k8s.io/v1beta1");
+    cleanup_remote struct remote_api *stable = remote_find(path);
+    return beta && !stable;
 }

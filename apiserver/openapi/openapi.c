@@ -132,6 +132,9 @@ static void serve_index(struct api_request *req)
     add_remote_hashes(hashes);
     cJSON *paths = cJSON_AddObjectToObject(o, "paths");
     for (const cJSON *h = hashes->child; h; h = h->next) {
+        cleanup_free char *path = mem_printf("/%s", h->string);
+        if (remote_displaces(path))
+            continue;
         cleanup_free char *url = mem_printf("/openapi/v3/%s?hash=%s", h->string, h->valuestring);
         cJSON_AddStringToObject(cJSON_AddObjectToObject(paths, h->string), "serverRelativeURL", url);
     }

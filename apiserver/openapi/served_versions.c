@@ -9,7 +9,9 @@
 /* seen: where each group, and each group version, was first named. A remote wins over our own. */
 static void add_version(struct served_versions *all, struct strmap *seen, struct served_version v)
 {
-    cleanup_free char *key = mem_printf("%s/%s", v.group, v.version);
+    cleanup_free char *key = mem_printf("/apis/%s/%s", v.group, v.version);
+    if (remote_displaces(key))
+        return;
     v.rank = (size_t)strmap_number(seen, key, (intptr_t)all->count);
     if (v.rank < all->count && !v.remote)
         return;

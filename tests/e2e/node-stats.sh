@@ -71,6 +71,9 @@ check_output "kubectl top pod --containers" '^busy +spin +[0-9]+m +[0-9]+Mi' kn 
 check_output "by label" '^busy' kn top pod -l app=busy
 check_output "of another label there is none" 'No resources found' kn top pod -l app=nobody
 check_output "as a table" '^busy +[0-9]+n +[0-9]+Ki +[0-9.]+s' kn get pods.metrics.k8s.io
+for version in v1 v1beta1; do
+    check_output "in $version" "^metrics.k8s.io/$version [0-9]+Ki$" kn get "pods.$version.metrics.k8s.io" busy -o jsonpath='{.apiVersion} {.containers[0].usage.memory}'
+done
 check_output "one that does not exist" 'podmetrics.metrics.k8s.io "e2e-node-stats/nobody" not found' kn get pods.metrics.k8s.io nobody
 check_output "discovery" 'NodeMetrics' k api-resources --api-group=metrics.k8s.io
 kn create serviceaccount viewer >/dev/null

@@ -84,8 +84,12 @@ check_equal "a redirection is not passed on" 502 "$(api_status $FISH/moved)"
 check_equal "another version is not its" 404 "$(api_status ${FISH}0/flounders)"
 register metrics.k8s.io v1beta1 'insecureSkipTLSVerify: true'
 comes_to "a metrics server takes the place of the built-in metrics" front-proxy-client api_get /apis/metrics.k8s.io/v1beta1/nodes .client
+check_equal "whose v1 leaves discovery" '["v1beta1"]' "$(api_get /apis/metrics.k8s.io '[.versions[].version]')"
+check_equal "and is not served" "404 404" "$(api_status /apis/metrics.k8s.io/v1) $(api_status /apis/metrics.k8s.io/v1/nodes)"
+check_lacks "or listed in OpenAPI" 'metrics.k8s.io/v1$' api_get /openapi/v3 '.paths | keys[]'
 api_status $SERVICES/v1beta1.metrics.k8s.io -X DELETE >/dev/null
 comes_to "until it is removed" NodeMetricsList api_get /apis/metrics.k8s.io/v1beta1/nodes .kind
+check_equal "then v1 is back" metrics.k8s.io/v1 "$(api_get /apis/metrics.k8s.io/v1/pods .apiVersion)"
 
 echo "-- changes"
 patch_service() { api_get "$SERVICES/v1.fish.example$1" "$4" -X PATCH -H "Content-Type: application/$2-patch+json" -d "$3"; } # subresource, type, patch, filter
