@@ -158,6 +158,7 @@ RULES(pv_protection) = {
     RULES_END,
 };
 RULES(pvc_protection) = {
+    RULE("update", "", "persistentvolumeclaims/status"),
     RULE("get,list,update,watch", "", "persistentvolumeclaims"),
     RULE(READ, "", "pods"),
     EVENTS,

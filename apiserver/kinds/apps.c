@@ -7,6 +7,7 @@
 #include <string.h>
 #include "apiserver/kinds/kind.h"
 #include "common/base/strmap.h"
+#include "common/program/features.h"
 
 /* --- checks that the schema names --- */
 
@@ -413,8 +414,12 @@ static void default_statefulset(cJSON *o)
     default_string(spec, "podManagementPolicy", "OrderedReady");
     bool type_alone = *default_text(strategy, "type") && !json_get(strategy, "rollingUpdate");
     default_string(strategy, "type", "RollingUpdate");
-    if (!type_alone && !strcmp(default_text(strategy, "type"), "RollingUpdate"))
-        default_int(default_object(strategy, "rollingUpdate"), "partition", 0);
+    if (!type_alone && !strcmp(default_text(strategy, "type"), "RollingUpdate")) {
+        cJSON *rolling = default_object(strategy, "rollingUpdate");
+        default_int(rolling, "partition", 0);
+        if (feature_enabled(FEATURE_MaxUnavailableStatefulSet))
+            default_int(rolling, "maxUnavailable", 1);
+    }
     cJSON *retention = default_object(spec, "persistentVolumeClaimRetentionPolicy");
     default_string(retention, "whenDeleted", "Retain");
     default_string(retention, "whenScaled", "Retain");
@@ -447,21 +452,18 @@ static void validate_statefulset(const cJSON *object, const cJSON *old,
     const cJSON *unavailable = json_path(spec, "updateStrategy.rollingUpdate.maxUnavailable");
     if (unavailable && is_zero(unavailable))
         field_invalid(e, PATH_CHILD(&roll, "maxUnavailable"), unavailable, "cannot be 0");
-    if (!old)
-        return;
-    static const char *const mutable[] = {"replicas",
-                                          "ordinals",
-                                          "template",
-                                          "updateStrategy",
-                                          "revisionHistoryLimit",
-                                          "persistentVolumeClaimRetentionPolicy",
-                                          "minReadySeconds"};
-    cleanup_json cJSON *now = json_dup(spec), *before = json_dup(json_get(old, "spec"));
-    for (size_t i = 0; i < ARRAY_LEN(mutable); i++) {
-        json_remove(now, mutable[i]);
-        json_remove(before, mutable[i]);
+    static const char *const immutable[] = {"selector", "volumeClaimTemplates", "serviceName",
+                                            "podManagementPolicy"};
+    bool changed = false;
+    for (size_t i = 0; old && i < ARRAY_LEN(immutable); i++) {
+        if (json_equal_at(spec, json_get(old, "spec"), immutable[i]))
+            continue;
+        changed = true;
+        if (version_reached(37))
+            field_invalid(e, PATH_CHILD(SPEC, immutable[i]), json_get(spec, immutable[i]),
+                          "field is immutable");
     }
-    if (!json_equal(now, before))
+    if (changed && !version_reached(37))
         field_forbidden(
             e, SPEC,
             "updates to statefulset spec for fields other than 'replicas', 'ordinals', "
@@ -512,6 +514,7 @@ static struct resource resource_statefulsets = {
     .has_status = true,
     .prepare = workload_prepare,
     .set_defaults = default_statefulset,
+    .defaults_stored = true,
     .validate = validate_statefulset,
     .pod_template = "spec.template",
     .as_judged = statefulset_as_judged,

@@ -1,5 +1,5 @@
 /* Volumes, claims and classes of attributes in use do not go: their finalizer is taken away only
- * when nobody uses them.
+ * when nobody uses them. A bound claim also gets the condition Unused.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#storage-object-in-use-protection
  */
 #include <stdlib.h>
@@ -7,6 +7,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/program/features.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/volumes/localvolumes.h"
 #include "controller-manager/framework/objects.h"
@@ -19,6 +20,7 @@
 
 struct protection {
     struct informer *objects, *pods;
+    bool warned_of_role;
 };
 
 /* --- claims --- */
@@ -59,6 +61,43 @@ static bool used_for_sure(struct controller *c, const struct kube_object *claim,
     return list != NULL;
 }
 
+/* Here, pending pods count and finished ones do not (KEP-5541). */
+static bool is_referenced(const struct protection *p, const char *key)
+{
+    cleanup_objects struct kube_object_list pods = {0};
+    informer_by_index(p->pods, CLAIM_INDEX, key, &pods);
+    for (size_t i = 0; i < pods.count; i++)
+        if (!pod_terminal(pods.items[i]->json))
+            return true;
+    return false;
+}
+
+static bool sync_unused_condition(struct controller *c, const struct kube_object *claim, struct error **err)
+{
+    struct protection *p = c->state;
+    /* A condition from before the version was lowered must not go stale: people delete by it. */
+    bool is_wanted = feature_enabled(FEATURE_PersistentVolumeClaimUnusedSinceTime) ||
+                     condition_of(claim->json, "Unused");
+    if (!is_wanted || strcmp(json_str_or(claim->json, "status.phase", ""), "Bound") != 0)
+        return true;
+    bool used = is_referenced(p, claim->key);
+    const char *status = used ? "False" : "True";
+    if (condition_is(claim->json, "Unused", status))
+        return true;
+    cleanup_json cJSON *changed = json_dup(claim->json);
+    condition_set(conditions_ensure(changed), "Unused", status, used ? "PodUsingPVC" : "NoPodsUsingPVC",
+                  used ? "A pod is currently referencing this PVC"
+                       : "No pods are currently referencing this PVC");
+    cleanup_error struct error *e = NULL;
+    cleanup_json cJSON *answer = update_status(c->client, "v1", "persistentvolumeclaims", changed, &e);
+    if (!kube_error_is(e, "Forbidden"))
+        return write_settled(answer != NULL, &e, "NotFound", err);
+    if (!p->warned_of_role) /* an older kube-apiserver's role for this controller lacks the right */
+        log_warn("Cannot set the condition Unused of claims", "err", error_message(e));
+    p->warned_of_role = true;
+    return true;
+}
+
 static bool reconcile_claim(struct controller *c, const char *key, struct error **err)
 {
     struct protection *p = c->state;
@@ -67,7 +106,7 @@ static bool reconcile_claim(struct controller *c, const char *key, struct error 
         return true;
     bool has = meta_has_finalizer(claim->json, PVC_FINALIZER), going = meta_deleting(claim->json);
     if (has == !going)
-        return true;
+        return going || sync_unused_condition(c, claim, err);
     if (!going)
         return set_finalizer(c->client, "v1", "persistentvolumeclaims", claim->json, PVC_FINALIZER,
                              true, err);
@@ -95,7 +134,8 @@ static void enqueue_claim(void *ctx, const char *key)
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
                    const struct kube_object *new_object)
 {
-    if (event == INFORMER_DELETED || (new_object && meta_deleting(new_object->json)))
+    if (event != INFORMER_UPDATED || meta_deleting(new_object->json) ||
+        pod_terminal(old->json) != pod_terminal(new_object->json))
         index_pod_claims((new_object ? new_object : old)->json, enqueue_claim, userdata);
 }
 

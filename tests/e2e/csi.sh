@@ -146,7 +146,7 @@ grown() { kn annotate pod grow --overwrite "look=$SECONDS" >/dev/null && capacit
 check_output "the claim has it when the driver has made the file system larger" '^2Gi$' eventually_output 75 2Gi grown
 check_output "the driver was told how large" '^2147483648$' on worker-1 sh -c "jq -r 'select(.method==\"NodeExpandVolume\") | .capacityRange.requiredBytes' $LOG | tail -n 1"
 check_output "with the Secret of nodeExpandSecretRef" '^larger$' last_call NodeExpandVolume .secrets.password
-check_empty "nothing is pending" kn get pvc e2e-csi-grow -o jsonpath='{.status.conditions[*].type}'
+check_empty "nothing is pending" kn get pvc e2e-csi-grow -o jsonpath='{.status.conditions[?(@.type!="Unused")].type}'
 check_output "and the pod has its event" FileSystemResizeSuccessful event pod grow FileSystemResizeSuccessful
 kn delete pod grow --wait=false >/dev/null
 

@@ -7,6 +7,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 #include "controller-manager/framework/objects.h"
 
 /* How many uids uncountedTerminatedPods may have: it stays below 20 KB. */
@@ -137,7 +138,8 @@ static void set_suspension(const struct job_state *s, cJSON *status, int64_t now
 {
     /* The deadline runs from the last time that the Job was started. */
     if (s->suspended &&
-        set_condition(status, "Suspended", "True", "JobSuspended", "Job suspended", now))
+        set_condition(status, "Suspended", "True", "JobSuspended", "Job suspended", now) &&
+        feature_enabled(FEATURE_MutableSchedulingDirectivesForSuspendedJobs))
         json_remove(status, "startTime");
     else if (!s->suspended &&
              set_condition(status, "Suspended", "False", "JobResumed", "Job resumed", now))

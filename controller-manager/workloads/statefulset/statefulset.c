@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 #include "controller-manager/framework/claim.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/workloads/history.h"
@@ -269,8 +270,9 @@ static bool roll_to_update_revision(struct look *x, struct error **err)
     int64_t partition = json_int(strategy, "partition", 0);
     if ((int64_t)x->replica_count < x->wanted)
         return true; /* many are still to be made */
-    return max_unavailable ? roll_by_budget(x, partition, max_unavailable, err)
-                           : roll_one(x, partition, err);
+    return max_unavailable || feature_enabled(FEATURE_MaxUnavailableStatefulSet)
+               ? roll_by_budget(x, partition, max_unavailable, err)
+               : roll_one(x, partition, err);
 }
 
 /* --- status --- */
@@ -310,7 +312,8 @@ static cJSON *new_status(const struct look *x)
     struct counts n = {0};
     count_members(x->replicas, x->replica_count, current, update, &n);
     count_members(x->condemned, x->condemned_count, current, update, &n);
-    if (x->rolling && n.updated == x->wanted && n.ready == x->wanted && n.replicas == x->wanted) {
+    if ((x->rolling || version_reached(37)) && n.updated == x->wanted && n.ready == x->wanted &&
+        n.replicas == x->wanted) {
         n.current = n.updated;
         current = update;
     }

@@ -134,7 +134,7 @@ refused "an ingress path has its type" 'spec.rules\[0\].http.paths\[0\].pathType
     "{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: bad}, spec: {rules: [{http: {paths: [{path: /, backend: {service: {name: web, port: {number: 80}}}}]}}]}}"
 refused "an autoscaler's bounds are in order" 'spec.maxReplicas: Invalid value: 1: must be greater than or equal to `minReplicas`' \
     "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: bad}, spec: {minReplicas: 3, maxReplicas: 1, scaleTargetRef: {kind: Deployment, name: web}}}"
-refused "a statefulset's selector stays" 'updates to statefulset spec for fields other than' \
+refused "a statefulset's selector stays" 'field is immutable' \
     "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: x}, spec: {replicas: 3, serviceName: other, selector: {matchLabels: {app: x}}, template: {$POD}}}"
 check_output "every resource is deleted" 'sc|storageclass.*deleted' k delete sc x
 finish
