@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/client/recorder.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 #include "scheduler/devices/plan.h"
 #include "scheduler/extender.h"
 #include "scheduler/metrics.h"
@@ -23,9 +24,10 @@ struct pod_job {
     struct step *step;
     int64_t started_us; /* of the attempt (monotonic), or the time of the Event (wall clock) */
 
-    struct queued_pod *queued; /* a binding has these three */
+    struct queued_pod *queued; /* a binding has these four */
     struct volume_plan *volumes;
     struct device_plan *devices;
+    bool announced;
     const char *reason; /* a report has these three */
     char *message;
     struct kube_object *claim;
@@ -92,6 +94,17 @@ static void drop_plans(struct pod_job *j)
     j->devices = NULL;
 }
 
+/* A binding that waits for claims can take minutes. Meanwhile, autoscalers and the next leader
+ * learn from nominatedNodeName that the node is needed (KEP-5278). */
+static void announce_node(struct pod_job *j)
+{
+    if (j->announced || !(j->volumes || j->devices) ||
+        !feature_enabled(FEATURE_NominatedNodeNameForExpectation))
+        return;
+    write_nomination(j->binder->client, j->pod, j->node);
+    j->announced = true;
+}
+
 /* Returns false while the pod's claims are not ready, and true when they are or never will be. */
 static bool advance_plans(struct pod_job *j, struct error **err)
 {
@@ -148,6 +161,8 @@ static void handle_not_bound(struct pod_job *j, const struct error *err)
         if (err->code)
             write_unscheduled(b->client, j->pod, "SchedulerError", message, j->pod->nominated_node);
     }
+    if (j->announced || (*j->pod->nominated_node && version_reached(35)))
+        write_nomination(b->client, j->pod, "");
     cache_lock(b->cache);
     cache_forget(b->cache, j->pod->uid);
     cache_unlock(b->cache);
@@ -165,6 +180,7 @@ static enum job_result run_binding(struct job *job, bool cancelled)
         return finish(j);
     }
     step_set_current(j->step);
+    announce_node(j);
     if (!advance_plans(j, &err)) {
         step_set_current(NULL);
         return JOB_WAITS;

@@ -92,6 +92,7 @@ void cycle_score(struct cycle *c, int64_t *totals)
 void cycle_end(struct cycle *c)
 {
     strmap_clear(&c->csi_volumes, free);
+    strmap_clear(&c->csi_drivers, NULL);
     volume_state_free(c->volumes);
     device_state_free(c->devices);
     arena_free(&c->arena);

@@ -52,6 +52,7 @@ struct cycle {
     struct volume_state *volumes;
     struct device_state *devices;
     struct strmap csi_volumes; /* the pod's: unique name -> driver */
+    struct strmap csi_drivers; /* those that a node must have -> the reason if it does not */
     int64_t exclusive_users;   /* other pods that use its ReadWriteOncePod claims */
 
     /* The nodes to score. */

@@ -1,3 +1,6 @@
+/* The scheduler's requests about a pod: its Binding, its conditions and nominated node, its
+ * eviction, and the Event "Scheduled". Only part of a pod is cached, so its status is changed by
+ * strategic merge patches. Each request has the UID, and cannot hit a new pod of the same name. */
 #include "scheduler/pod_writes.h"
 #include "common/json/json.h"
 #include "common/client/kube_client_bulk.h"
@@ -72,6 +75,18 @@ static cJSON *status_with_condition(const struct pod_info *p, const char *type, 
     return status;
 }
 
+static void set_nomination(cJSON *status, const char *node)
+{
+    json_set(status, "nominatedNodeName", *node ? cJSON_CreateString(node) : cJSON_CreateNull());
+}
+
+void write_nomination(struct kube_client *client, const struct pod_info *p, const char *node)
+{
+    cJSON *status = cJSON_CreateObject();
+    set_nomination(status, node);
+    patch_status(client, p, status);
+}
+
 void write_unscheduled(struct kube_client *client, const struct pod_info *p, const char *reason,
                        const char *message, const char *nominated)
 {
@@ -82,8 +97,7 @@ void write_unscheduled(struct kube_client *client, const struct pod_info *p, con
         return;
     cJSON *status = status_with_condition(p, "PodScheduled", "False", reason, message);
     if (!same_nomination)
-        json_set(status, "nominatedNodeName",
-                 *nominated ? cJSON_CreateString(nominated) : cJSON_CreateNull());
+        set_nomination(status, nominated);
     patch_status(client, p, status);
 }
 

@@ -9,6 +9,8 @@ bool write_binding(struct kube_client *client, const struct pod_info *p, const c
  * them already. Failures are logged. */
 void write_unscheduled(struct kube_client *client, const struct pod_info *p, const char *reason,
                        const char *message, const char *nominated);
+/* Sets the nominated node alone; "" removes it. Failures are logged. */
+void write_nomination(struct kube_client *client, const struct pod_info *p, const char *node);
 /* Marks a victim of preemption with the condition DisruptionTarget, and deletes it. */
 bool write_eviction(struct kube_client *client, const struct pod_info *victim,
                     const char *scheduler_name, struct error **err);

@@ -4,6 +4,7 @@
  * https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/#preemption */
 #include "common/base/mem.h"
 #include "common/base/sort.h"
+#include "common/program/features.h"
 #include "scheduler/algorithm.h"
 #include "scheduler/budgets.h"
 #include "scheduler/extender.h"
@@ -195,6 +196,9 @@ char *preempt(struct algorithm *a, struct cycle *c, struct node_info *const *nod
         take_best(c->cache, &candidates, out);
     bool had_candidates = candidates.count;
     candidates_clear(&candidates);
+    if (out->nominated && version_reached(37))
+        return mem_printf("found a potential placement for pod on node %s, preempting %zu victims",
+                          out->nominated, out->victim_count);
     if (out->nominated)
         return NULL;
     if (err)

@@ -45,4 +45,5 @@ struct profile {
     int64_t candidate_percentage, candidate_minimum;
     /* VolumeBinding and DynamicResources */
     int64_t volume_timeout_ms, device_filter_timeout_ms, device_timeout_ms;
+    int64_t volume_shape[UTILIZATION_MAX + 1];
 };

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/kinds/kind.h"
 #include "common/base/strmap.h"
+#include "common/program/features.h"
 
 /* --- checks that the schema names --- */
 
@@ -95,6 +96,8 @@ static void default_csidriver(cJSON *o)
     default_missing(spec, "fsGroupPolicy", "ReadWriteOnceWithFSType");
     default_bool(spec, "requiresRepublish", false);
     default_bool(spec, "seLinuxMount", false);
+    if (feature_enabled(FEATURE_VolumeLimitScaling))
+        default_bool(spec, "preventPodSchedulingIfMissing", false);
     if (spec && !json_get(spec, "volumeLifecycleModes"))
         cJSON_AddItemToArray(json_ensure_array(spec, "volumeLifecycleModes"),
                              cJSON_CreateString("Persistent"));
@@ -112,6 +115,7 @@ static struct resource resource_csidrivers = {
     .row = row_csidriver,
     .generation = true,
     .set_defaults = default_csidriver,
+    .defaults_stored = true,
     .needs_resource_version = true,
     .returns_deleted = true,
 };

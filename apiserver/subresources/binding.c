@@ -5,10 +5,13 @@
 #include "apiserver/schema/members.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/write/write.h"
+#include "apiserver/validation/common.h"
 #include "common/api/conditions.h"
 #include "common/json/json.h"
 #include "common/json/json_fields.h"
 #include "common/base/mem.h"
+#include "common/program/features.h"
+#include "common/base/names.h"
 
 static const struct resource *pod_resource(void)
 {
@@ -76,8 +79,11 @@ static cJSON *bind_change(void *userdata, cJSON *current, const struct stored *s
         return NULL;
     cJSON *pod = json_dup(current);
     json_set_str(pod, "spec.nodeName", b->node);
+    if (feature_enabled(FEATURE_ClearingNominatedNodeNameAfterBinding))
+        json_remove(pod, "status.nominatedNodeName");
     static const char *const maps[] = {"metadata.annotations", "metadata.labels"};
-    for (size_t i = 0; i < ARRAY_LEN(maps); i++) {
+    size_t copied = feature_enabled(FEATURE_PodTopologyLabelsAdmission) ? 2 : 1;
+    for (size_t i = 0; i < copied; i++) {
         const cJSON *given = json_path(b->binding, maps[i]), *item;
         if (!given || !given->child)
             continue;
@@ -98,6 +104,8 @@ static bool check_binding(const cJSON *binding, const char *name, struct error *
         field_not_supported(&errors, PATH_CHILD(target, "kind"), kind, "Node,<empty>");
     if (!*json_str_or(binding, "target.name", ""))
         field_required(&errors, PATH_CHILD(target, "name"), "");
+    else if (version_reached(37))
+        check_name(json_str(binding, "target.name"), name_dns_subdomain, PATH_CHILD(target, "name"), &errors);
     return field_errors_check(&errors, "", "Binding", name, err);
 }
 

@@ -27,7 +27,6 @@ static const struct inactive_field {
     {POD_SPEC, "initContainers.*.securityContext", "seLinuxOptions", SELINUX},
     {POD_SPEC, "volumes.*", IN_TREE_VOLUMES, MOUNT},
     {"PersistentVolume", "spec", IN_TREE_VOLUMES, MOUNT},
-    {"CSIDriver", "spec", "preventPodSchedulingIfMissing", SCHEDULER},
     {"CSIDriver", "spec", "seLinuxMount,nodeAllocatableUpdatePeriodSeconds", NO_EFFECT},
     {"DeviceClass", "spec", "extendedResourceName", SCHEDULER},
 };

@@ -6,6 +6,7 @@
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
 #include "common/base/text.h"
+#include "common/program/features.h"
 #include "scheduler/config/profiles.h"
 #include "scheduler/config/schema.h"
 
@@ -165,9 +166,10 @@ static bool read_preemption(struct profile *p, const cJSON *args, struct error *
 
 static bool read_volume_binding(struct profile *p, const cJSON *args, struct error **err)
 {
-    (void)err;
     p->volume_timeout_ms = 1000 * json_int(args, "bindTimeoutSeconds", 600);
-    return true;
+    for (int at = 0; at <= UTILIZATION_MAX; at++) /* by default, the most free space wins */
+        p->volume_shape[at] = UTILIZATION_MAX - at;
+    return read_shape(p->volume_shape, json_get(args, "shape"), err);
 }
 
 static bool read_devices(struct profile *p, const cJSON *args, struct error **err)
@@ -203,6 +205,8 @@ static bool check_entry(cJSON *entry, const char *path, struct strmap *arguments
     strmap_put(arguments, name, args);
     const struct field *fields = schema_of_arguments(name);
     cleanup_free char *args_path = mem_printf("%s.args", path);
+    if (json_get(args, "shape") && !feature_enabled(FEATURE_StorageCapacityScoring))
+        schema_note(without_effect, args_path, "shape");
     return !args || schema_check(args, fields ? fields : no_fields, args_path, without_effect, err);
 }
 

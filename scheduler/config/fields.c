@@ -104,7 +104,7 @@ FIELDS(preemption) = {
 FIELDS(volume_binding) = {
     TYPE("VolumeBindingArgs"),
     INTEGER("bindTimeoutSeconds", 0, INT32_MAX),
-    OBJECTS("shape", shape_point, NO_EFFECT),
+    OBJECTS("shape", shape_point),
     END,
 };
 FIELDS(devices) = {
@@ -125,7 +125,11 @@ FIELDS(plugins) = {
     OBJECT("preScore", plugin_set),   OBJECT("score", plugin_set),
     OBJECT("reserve", plugin_set),    OBJECT("permit", plugin_set),
     OBJECT("preBind", plugin_set),    OBJECT("bind", plugin_set),
-    OBJECT("postBind", plugin_set),   END,
+    OBJECT("postBind", plugin_set),
+    OBJECT("placementGenerate", plugin_set, NO_EFFECT),
+    OBJECT("placementScore", plugin_set, NO_EFFECT),
+    OBJECT("podGroupPostFilter", plugin_set, NO_EFFECT),
+    END,
 };
 FIELDS(plugin_config) = {TEXT("name", REQUIRED), OBJECT("args", NULL), END};
 FIELDS(profile) = {

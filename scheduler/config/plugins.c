@@ -63,6 +63,10 @@ static const struct known_plugin {
 };
 _Static_assert(ARRAY_LEN(known) <= PLUGINS_MAX, "a list can hold every plugin");
 
+/* Kubernetes has these for features that Skiff lacks. */
+#define MISSING_PLUGINS                                                                            \
+    "DeferredPodScheduling,GangScheduling,PodGroupPodsCount,TopologyPlacementGenerator"
+
 /* Plugins in order, each at most once. */
 struct plugin_list {
     struct listed_plugin {
@@ -88,7 +92,7 @@ static const struct known_plugin *find_known(const char *name)
 
 bool plugin_exists(const char *name)
 {
-    return find_known(name);
+    return find_known(name) || one_of(name, MISSING_PLUGINS);
 }
 
 static const struct listed_plugin *find_listed(const struct plugin_list *list,
@@ -118,6 +122,11 @@ static bool read_set(const cJSON *plugins, const char *point, const char *path,
     cJSON_ArrayForEach (item, json_get(json_get(plugins, point), "enabled")) {
         const char *name = json_str(item, "name"), *problem = NULL;
         const struct known_plugin *plugin = find_known(name);
+        if (one_of(name, MISSING_PLUGINS)) {
+            cleanup_free char *where = mem_printf("%s.plugins.%s.enabled", path, point);
+            schema_note(without_effect, where, name);
+            continue;
+        }
         if (!plugin)
             problem = "does not exist";
         else if (!same_text(point, "multiPoint") && !one_of(point, plugin->points))
@@ -202,8 +211,6 @@ static void apply_lists(struct profile *p, const struct plugin_list *lists)
             p->filters[p->filter_count++] = lists[FILTER].items[i].plugin->code;
     for (size_t i = 0; i < lists[SCORE].count; i++) {
         const struct listed_plugin *item = &lists[SCORE].items[i];
-        if (!item->plugin->code->score) /* VolumeBinding scores only behind a feature gate */
-            continue;
         p->weights[p->scorer_count] = item->weight;
         p->scorers[p->scorer_count++] = item->plugin->code;
     }

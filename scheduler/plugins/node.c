@@ -1,7 +1,10 @@
-/* What a node says of itself: spec.unschedulable, taints, host ports in use, images. */
+/* The plugins that need nothing but the node and the pod: TaintToleration, NodeUnschedulable,
+ * NodePorts and ImageLocality. They keep no state in the cycle, so pods that are moved on trial
+ * need no accounting here. */
 #include "common/json/json.h"
 #include "common/api/taints.h"
 #include "common/base/text.h"
+#include "common/program/features.h"
 #include "scheduler/framework.h"
 
 /* --- TaintToleration --- */
@@ -87,7 +90,7 @@ const struct plugin plugin_node_ports = {
 /* --- ImageLocality: prefers nodes that have the images, above all large and widespread ones --- */
 
 #define IMAGE_MIN (INT64_C(23) << 20)
-#define IMAGE_MAX (INT64_C(1000) << 20) /* for each container */
+#define IMAGE_MAX (INT64_C(1000) << 20) /* for each image */
 
 /* As in Kubernetes, only a missing tag is completed, and not the registry. */
 static const struct image *find_image(struct cycle *c, const char *name)
@@ -108,20 +111,36 @@ static void add_image_sizes(struct cycle *c, const struct image *image, int64_t 
             sums[i] = sums[i] + size < max ? sums[i] + size : max;
 }
 
+/* Writes the names of the pod's images to `names` unless that is NULL, and returns their number. */
+static size_t list_images(const cJSON *spec, const char **names)
+{
+    const cJSON *lists[] = {json_get(spec, "initContainers"), json_get(spec, "containers"),
+                            version_reached(36) ? json_get(spec, "volumes") : NULL},
+                *item;
+    size_t count = 0;
+    for (size_t list = 0; list < 3; list++) {
+        cJSON_ArrayForEach (item, lists[list]) {
+            const char *name =
+                list < 2 ? json_str_or(item, "image", "") : json_str(item, "image.reference");
+            if (name && names)
+                names[count] = name;
+            count += name != NULL;
+        }
+    }
+    return count;
+}
+
 static bool score_images(struct cycle *c, int64_t *scores)
 {
-    const cJSON *lists[] = {json_get(c->template->spec, "initContainers"),
-                            json_get(c->template->spec, "containers")};
-    int64_t max = IMAGE_MAX * (cJSON_GetArraySize(lists[0]) + cJSON_GetArraySize(lists[1]));
+    const char **names = CYCLE_ARRAY(c, const char *, list_images(c->template->spec, NULL));
+    size_t count = list_images(c->template->spec, names);
+    int64_t max = IMAGE_MAX * (int64_t)count;
     bool found = false;
-    for (size_t list = 0; list < 2; list++) {
-        const cJSON *container;
-        cJSON_ArrayForEach (container, lists[list]) {
-            const struct image *image = find_image(c, json_str_or(container, "image", ""));
-            if (image)
-                add_image_sizes(c, image, max, scores);
-            found |= image != NULL;
-        }
+    for (size_t i = 0; i < count; i++) {
+        const struct image *image = find_image(c, names[i]);
+        if (image)
+            add_image_sizes(c, image, max, scores);
+        found |= image != NULL;
     }
     for (size_t i = 0; found && i < c->node_count; i++)
         scores[i] =

@@ -4,6 +4,7 @@
 #include <math.h>
 #include <string.h>
 #include "common/json/json.h"
+#include "common/program/features.h"
 #include "scheduler/framework.h"
 
 /* --- the filter --- */
@@ -153,6 +154,11 @@ static double standard_deviation(const double *values, size_t count)
     return sqrt(sum / (double)count);
 }
 
+static int64_t balance_of(const double *fractions, size_t count)
+{
+    return (int64_t)((1 - standard_deviation(fractions, count)) * SCORE_MAX);
+}
+
 static bool score_balanced(struct cycle *c, int64_t *scores)
 {
     const struct scored_resources *resources = &c->profile->balanced_resources;
@@ -161,15 +167,24 @@ static bool score_balanced(struct cycle *c, int64_t *scores)
         asks |= amount_of(&c->template->requests, &resources->items[k]) != 0;
     if (!asks) /* the pod changes no node's balance */
         return false;
+    double before[SCORED_RESOURCES_MAX] = {0}, after[SCORED_RESOURCES_MAX] = {0};
+    bool by_change = version_reached(36); /* from then on, the improvement counts */
     for (size_t i = 0; i < c->node_count; i++) {
-        double fractions[SCORED_RESOURCES_MAX] = {0};
         size_t count = 0;
         for (size_t k = 0; k < resources->count; k++) {
             struct usage u = usage_of(c, c->nodes[i], &resources->items[k], false);
-            if (u.capacity)
-                fractions[count++] = (double)u.used / (double)u.capacity;
+            if (!u.capacity)
+                continue;
+            int64_t used = amount_of(&c->nodes[i]->requested, &resources->items[k]);
+            before[count] = (double)(used < 0        ? 0
+                                     : used < u.used ? used
+                                                     : u.used) /
+                            (double)u.capacity;
+            after[count++] = (double)u.used / (double)u.capacity;
         }
-        scores[i] = (int64_t)((1 - standard_deviation(fractions, count)) * SCORE_MAX);
+        scores[i] = balance_of(after, count);
+        if (by_change)
+            scores[i] = SCORE_MAX / 2 + (SCORE_MAX / 2 + scores[i] - balance_of(before, count)) / 2;
     }
     return true;
 }

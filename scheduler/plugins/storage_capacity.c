@@ -11,6 +11,7 @@ enum { BUCKETS = 1024 };
 /* The nodeTopology of an object that has enough room. */
 struct segment {
     const struct node_matcher *labels, *expressions;
+    int64_t bytes;
     struct segment *next;
 };
 
@@ -31,10 +32,12 @@ static const struct topology *finest_topology(struct cache *cache, const cJSON *
     return finest;
 }
 
-static void add_segment(struct cycle *c, struct storage_capacity *capacity, const cJSON *selector)
+static void add_segment(struct cycle *c, struct storage_capacity *capacity, const cJSON *selector,
+                        int64_t bytes)
 {
     const cJSON *labels = json_get(selector, "matchLabels");
     struct segment *segment = arena_alloc(&c->arena, sizeof *segment);
+    segment->bytes = bytes;
     segment->labels = node_matcher_new(&c->arena, c->cache, labels, NULL);
     if (cJSON_GetArraySize(json_get(selector, "matchExpressions")))
         segment->expressions = node_matcher_of_term(&c->arena, c->cache, selector);
@@ -65,21 +68,29 @@ const struct storage_capacity *storage_capacity_find(struct cycle *c, const cJSO
         const char *limit = json_str_or(object, "maximumVolumeSize", json_str(object, "capacity"));
         if (same_text(json_str_or(object, "storageClassName", ""), class->name) &&
             cJSON_IsObject(selector) && limit && quantity_text_value(limit) >= size)
-            add_segment(c, capacity, selector);
+            add_segment(c, capacity, selector,
+                        quantity_text_value(json_str_or(object, "capacity", limit)));
     }
     return capacity;
 }
 
-static bool any_selects(const struct segment *list, const struct node_info *n)
+static const struct segment *find_in(const struct segment *list, const struct node_info *n)
 {
-    for (; list; list = list->next)
-        if (node_matcher_matches(list->labels, n) && node_matcher_matches(list->expressions, n))
-            return true;
-    return false;
+    while (list &&
+           !(node_matcher_matches(list->labels, n) && node_matcher_matches(list->expressions, n)))
+        list = list->next;
+    return list;
+}
+
+int64_t storage_capacity_bytes(const struct storage_capacity *capacity, const struct node_info *n)
+{
+    const struct segment *found = find_in(capacity->ungrouped, n);
+    if (!found)
+        found = find_in(capacity->by_domain[topology_domain(capacity->topology, n) % BUCKETS], n);
+    return found ? found->bytes : -1;
 }
 
 bool storage_capacity_fits(const struct storage_capacity *capacity, const struct node_info *n)
 {
-    return !capacity || any_selects(capacity->ungrouped, n) ||
-           any_selects(capacity->by_domain[topology_domain(capacity->topology, n) % BUCKETS], n);
+    return !capacity || storage_capacity_bytes(capacity, n) >= 0;
 }

@@ -10,3 +10,5 @@ struct storage_capacity;
 const struct storage_capacity *storage_capacity_find(struct cycle *c, const cJSON *claim,
                                                      const struct kube_object *class);
 bool storage_capacity_fits(const struct storage_capacity *capacity, const struct node_info *n);
+/* The free storage where the volume would be created; -1 if it does not fit. Not for NULL. */
+int64_t storage_capacity_bytes(const struct storage_capacity *capacity, const struct node_info *n);

@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/api/volumes.h"
+#include "common/program/features.h"
 #include "scheduler/cache/node_matcher.h"
 #include "scheduler/plugins/storage_capacity.h"
 
@@ -280,11 +281,78 @@ static enum verdict filter(struct cycle *c, struct node_info *n)
     return refusal ? cycle_refuse(c, VERDICT_UNRESOLVABLE, refusal) : VERDICT_FITS;
 }
 
+/* --- the score: how much of a node's storage the waiting claims would take (KEP-4049) --- */
+
+struct class_usage {
+    const char *class;
+    double requested, capacity; /* bytes */
+};
+
+/* Sums up the existing volumes that were chosen, or else the published capacities, which the claims
+ * of a class share. Returns the number of classes. */
+static size_t sum_by_class(const struct cycle *c, const struct node_info *n,
+                           const struct kube_object_list *chosen, bool existing,
+                           struct class_usage *usage)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < chosen->count; i++) {
+        const struct wanted_claim *w = &c->volumes->items[i];
+        if (existing ? !chosen->items[i] : !w->capacity)
+            continue;
+        struct class_usage *u = usage;
+        while (u < usage + count && !same_text(u->class, w->class->name))
+            u++;
+        if (u == usage + count)
+            usage[count++] = (struct class_usage){.class = w->class->name};
+        u->requested += (double)quantity_text_value(
+            json_str(w->claim->json, "spec.resources.requests.storage"));
+        if (existing)
+            u->capacity += (double)quantity_text_value(
+                json_str(chosen->items[i]->json, "spec.capacity.storage"));
+        else
+            u->capacity = (double)storage_capacity_bytes(w->capacity, n);
+    }
+    return count;
+}
+
+static int64_t score_node(struct cycle *c, const struct node_info *n, struct class_usage *usage)
+{
+    cleanup_objects struct kube_object_list chosen = {0};
+    if (choose_volumes(c, n, false, &chosen) != NULL)
+        return 0;
+    size_t count = sum_by_class(c, n, &chosen, true, usage);
+    if (!count)
+        count = sum_by_class(c, n, &chosen, false, usage);
+    int64_t sum = 0, classes = (int64_t)count;
+    for (const struct class_usage *u = usage; u < usage + count; u++) {
+        bool has_room = u->requested >= 0 && u->requested < u->capacity;
+        sum +=
+            c->profile->volume_shape[has_room ? (int)(u->requested * UTILIZATION_MAX / u->capacity)
+                                              : UTILIZATION_MAX];
+    }
+    return classes ? (2 * sum + classes) / (2 * classes) : 0;
+}
+
+static bool score(struct cycle *c, int64_t *scores)
+{
+    if (!c->volumes || !c->volumes->binds || !feature_enabled(FEATURE_StorageCapacityScoring))
+        return false;
+    bool waits = false;
+    for (size_t i = 0; i < c->volumes->count; i++)
+        waits |= c->volumes->items[i].class != NULL;
+    struct class_usage *usage = CYCLE_ARRAY(c, struct class_usage, c->volumes->count);
+    for (size_t i = 0; waits && i < c->node_count; i++)
+        scores[i] = score_node(c, c->nodes[i], usage);
+    return waits;
+}
+
 const struct plugin plugin_volume_binding = {
     .name = "VolumeBinding",
     .events = EVENT_VOLUME | EVENT_CLAIM | EVENT_STORAGE_CLASS | EVENT_NODE_ADD | EVENT_NODE_LABEL,
     .pre_filter = pre_filter,
     .filter = filter,
+    .weight = 1,
+    .score = score,
 };
 
 /* --- after the decision --- */

@@ -1,4 +1,5 @@
-/* How many volumes of a CSI driver a node can have: its CSINode says so (allocatable.count).
+/* How many volumes of a CSI driver a node can have: its CSINode says so (allocatable.count). A
+ * driver with preventPodSchedulingIfMissing gets none on a node whose CSINode lacks it.
  * https://kubernetes.io/docs/concepts/storage/storage-limits/ */
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -76,16 +77,42 @@ static int64_t count_volumes(const struct strmap *volumes, const char *driver,
     return count;
 }
 
+static void find_required_drivers(struct cycle *c)
+{
+    strmap_clear(&c->csi_drivers, NULL);
+    STRMAP_EACH (e, &c->csi_volumes) {
+        cleanup_object struct kube_object *driver = informer_get(c->owners->csi_drivers, e->value);
+        if (driver && json_bool(driver->json, "spec.preventPodSchedulingIfMissing", false))
+            strmap_put(&c->csi_drivers, driver->name,
+                       arena_printf(&c->arena, "%s CSI driver is not installed on the node",
+                                    driver->name));
+    }
+}
+
+static bool has_driver(const struct owners *o, const struct node_info *n, const char *name)
+{
+    cleanup_object struct kube_object *node = informer_get(o->csi_nodes, n->name);
+    const cJSON *drivers = node ? json_path(node->json, "spec.drivers") : NULL, *driver;
+    cJSON_ArrayForEach (driver, drivers)
+        if (!strcmp(json_str_or(driver, "name", ""), name))
+            return true;
+    return false;
+}
+
 static bool pre_filter(struct cycle *c)
 {
     strmap_clear(&c->csi_volumes, free);
     if (c->owners->csi_nodes)
         add_pod(c->owners, c->pod, &c->csi_volumes);
+    find_required_drivers(c);
     return c->csi_volumes.count;
 }
 
 static enum verdict filter(struct cycle *c, struct node_info *n)
 {
+    STRMAP_EACH (e, &c->csi_drivers)
+        if (!has_driver(c->owners, n, e->key))
+            return cycle_refuse(c, VERDICT_UNSCHEDULABLE, e->value);
     if (n->volumes_at_most + (int64_t)c->csi_volumes.count <= n->volume_limit)
         return VERDICT_FITS;
     cleanup_object struct kube_object *node = informer_get(c->owners->csi_nodes, n->name);
@@ -110,7 +137,7 @@ static enum verdict filter(struct cycle *c, struct node_info *n)
 
 const struct plugin plugin_volume_limits = {
     .name = "NodeVolumeLimits",
-    .events = EVENT_VOLUME | EVENT_CLAIM | EVENT_NODE_ADD | EVENT_ROOM,
+    .events = EVENT_VOLUME | EVENT_CLAIM | EVENT_STORAGE_CLASS | EVENT_NODE_ADD | EVENT_ROOM,
     .pre_filter = pre_filter,
     .filter = filter,
 };

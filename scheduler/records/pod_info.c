@@ -55,6 +55,7 @@ static const struct excerpt_field affinity_fields[] = {
     {"podAntiAffinity", BOTH, 0, NULL},
     {0},
 };
+static const struct excerpt_field volume_fields[] = {{"image", PENDING, 0, NULL}, {0}};
 static const struct excerpt_field spec_fields[] = {
     {"affinity", BOTH, 0, affinity_fields},
     {"containers", BOTH, 0, container_fields},
@@ -70,7 +71,7 @@ static const struct excerpt_field spec_fields[] = {
     {"schedulingGates", PENDING, 0, NULL},
     {"tolerations", PENDING, 0, NULL},
     {"topologySpreadConstraints", PENDING, 0, NULL},
-    {"volumes", 0, VOLUMES, NULL},
+    {"volumes", PENDING, VOLUMES, volume_fields},
     {0},
 };
 static const struct excerpt_field container_status_fields[] = {

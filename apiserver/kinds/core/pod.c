@@ -15,6 +15,7 @@
 #include "common/api/selector.h"
 #include "common/base/strmap.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 
 /* --- Binding --- */
 
@@ -578,6 +579,11 @@ static void check_pod_status(const cJSON *pod, const cJSON *old, struct field_er
     if (host && strcmp(text_of(host, "ip"), text_of(status, "hostIP")) != 0)
         field_invalid_str(e, PATH_CHILD(p, "hostIPs[0].ip"), text_of(host, "ip"),
                           "must be equal to `hostIP`");
+    if (*text_of(status, "nominatedNodeName") && *json_str_or(old, "spec.nodeName", "") &&
+        !json_equal_at(pod, old, "status.nominatedNodeName") &&
+        feature_enabled(FEATURE_ClearingNominatedNodeNameAfterBinding))
+        field_forbidden(e, PATH_CHILD(p, "nominatedNodeName"),
+                        "may not be set on pods that are already bound to a node");
     if (json_path(old, "status.qosClass"))
         check_immutable(status, json_get(old, "status"), "qosClass", p, e);
     int i = 0;

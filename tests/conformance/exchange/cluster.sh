@@ -32,6 +32,7 @@ flags_of() { # component, maker; one per line
     kube-proxy:*) printf '%s\n' --config=/var/lib/kube-proxy/config.conf --hostname-override=node ;;
     # Debian's etcd is older than the one that kubeadm expects.
     etcd:kubernetes) "$HERE/manifest.py" flags "$ROOT/etc/kubernetes/manifests/etcd.yaml" | grep -vE '^--(feature-gates|watch-progress)' ;;
+    kube-controller-manager:skiff | kube-scheduler:skiff) flags_of "$1" kubernetes && echo --emulated-version=1.34 ;;
     *) "$HERE/manifest.py" flags "$ROOT/etc/kubernetes/manifests/$1.yaml" ;;
     esac
 }

@@ -145,7 +145,7 @@ def describe_difference(ours, theirs):
 
 create_cluster()
 # When it preempts asynchronously, kube-scheduler 1.34 can choose a victim twice, and then leaves the pod waiting.
-schedulers = [Scheduler("ours", our_program, "--v=10"),
+schedulers = [Scheduler("ours", our_program, "--v=10", "--emulated-version=1.34"),
               Scheduler("peer", peer_program, "--vmodule=schedule_one=10", "--feature-gates=SchedulerAsyncPreemption=false")]
 outcomes = collections.Counter()
 for number in range(int(pod_count)):

@@ -68,6 +68,11 @@ START_TEST(settings_without_effect_are_listed)
                       "parallelism: 4\n" PLUGINS("score: {disabled: [{name: SelectorSpread}]}"));
     ck_assert_str_eq(buf_str(&c.config->without_effect),
                      "parallelism, profiles[0].plugins.score.disabled.SelectorSpread");
+    cluster_configure(
+        &c, PLUGINS("placementScore: {}, multiPoint: {enabled: [{name: GangScheduling}]}"));
+    ck_assert_str_eq(
+        buf_str(&c.config->without_effect),
+        "profiles[0].plugins.placementScore, profiles[0].plugins.multiPoint.enabled.GangScheduling");
     cluster_clear(&c);
 }
 END_TEST
@@ -75,9 +80,10 @@ END_TEST
 START_TEST(plugins_are_merged_as_in_kubernetes)
 {
     static const char *const cases[][2] = {
-        {"", "TaintToleration 3, NodeAffinity 2, NodeResourcesFit 1, PodTopologySpread 2, "
-             "InterPodAffinity 2, DynamicResources 2, NodeResourcesBalancedAllocation 1, "
-             "ImageLocality 1, "},
+        {"",
+         "TaintToleration 3, NodeAffinity 2, NodeResourcesFit 1, VolumeBinding 1, PodTopologySpread 2, "
+         "InterPodAffinity 2, DynamicResources 2, NodeResourcesBalancedAllocation 1, "
+         "ImageLocality 1, "},
         {PLUGINS("score: {disabled: [{name: '*'}], enabled: [{name: ImageLocality, weight: 9}]}"),
          "ImageLocality 9, "},
         {PLUGINS(
@@ -124,6 +130,8 @@ START_TEST(arguments_change_decisions)
     EXPECT_PLACE(&c, "", pod, "half");
     cluster_configure(&c, ARGS("NodeResourcesFit", "ignoredResources: [example.com/tpu]"));
     EXPECT_PLACE(&c, "", ASK("\"example.com/tpu\":\"1\""), "empty");
+    cluster_configure(&c, ARGS("VolumeBinding", "shape: [{}, {utilization: 100, score: 10}]"));
+    ck_assert_int_eq(c.config->profiles->volume_shape[30], 30);
     cluster_configure(&c, PLUGINS("postFilter: {disabled: [{name: '*'}]}"));
     EXPECT_PLACE(&c, "", ASK("\"cpu\":\"5\""), "0/3 nodes are available: 3 Insufficient cpu.");
     cluster_clear(&c);

@@ -288,7 +288,9 @@ START_TEST(preempts)
     fake_eventually(is_on(&w, "vip", "n1"));
     cleanup_free char *gone = fake_field(w.api, "v1/pods", "default", "low", "metadata.name");
     ck_assert_str_eq(gone, "");
-    fake_eventually(has_event(&w, "vip", "FailedScheduling", "0/1 nodes are available: 1 Insufficient cpu."));
+    fake_eventually(has_event(&w, "vip", "FailedScheduling",
+                              "0/1 nodes are available: 1 Insufficient cpu. preemption: found a potential "
+                              "placement for pod on node n1, preempting 1 victims"));
     end(&w);
 }
 END_TEST

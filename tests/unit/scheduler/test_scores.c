@@ -56,8 +56,8 @@ START_TEST(balanced)
     add_node(&c, "n2", "", "");
     add_pod(&c, "n1", "a", "", ASK("\"cpu\":\"2\""));
     scores_of(&c, &plugin_balanced_allocation, "", ASK("\"memory\":\"4Gi\""), s);
-    ck_assert_int_eq(s[0], 100);
-    ck_assert_int_eq(s[1], 75);
+    ck_assert_int_eq(s[0], 87); /* its balance rises from 75 to 100 */
+    ck_assert_int_eq(s[1], 62); /* and this one's falls as much */
     scores_of(&c, &plugin_balanced_allocation, "", "\"containers\":[{}]", s);
     ck_assert_int_eq(s[0], -1); /* nothing to say */
     cluster_clear(&c);
@@ -173,6 +173,9 @@ START_TEST(image_locality)
     scores_of(&c, &plugin_image_locality, "", ASK(""), s);
     ck_assert_int_eq(s[0], 0);
     ck_assert_int_eq(s[1], (int64_t)(100.0 * (500 - 23) / (1000 - 23)));
+    scores_of(&c, &plugin_image_locality, "",
+              "\"containers\":[{}],\"volumes\":[{\"emptyDir\":{}},{\"image\":{\"reference\":\"app:1\"}}]", s);
+    ck_assert_int_eq(s[1], (int64_t)(100.0 * (500 - 23) / (2000 - 23)));
     cluster_clear(&c);
 }
 END_TEST
@@ -214,7 +217,8 @@ START_TEST(preemption_picks_the_least_harm)
     add_pod(&c, "n2", "low-b", "", "\"priority\":20," ASK("\"cpu\":\"2\""));
     struct outcome o;
     preempting(&c, "\"priority\":100," ASK("\"cpu\":\"2\""), &o);
-    ck_assert_str_eq(o.message, "0/2 nodes are available: 2 Insufficient cpu.");
+    ck_assert_str_eq(o.message, "0/2 nodes are available: 2 Insufficient cpu. preemption: found a potential "
+                                "placement for pod on node n2, preempting 1 victims");
     ck_assert_str_eq(o.nominated, "n2");
     ck_assert_uint_eq(o.victim_count, 1);
     ck_assert_str_eq(o.victims[0]->name, "low-a");
