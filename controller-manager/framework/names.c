@@ -59,6 +59,8 @@ static const struct {
     {"validatingadmissionpolicy-status-controller", NULL, false},
     {"service-cidr-controller", NULL, false},
     {"storage-version-migrator-controller", NULL, false},
+    {"podgroup-protection-controller", NULL, false},
+    {"resourcepoolstatusrequest-controller", NULL, false},
     {"selinux-warning-controller", NULL, true},
     {"node-certificate-approver-controller", NULL, true}, /* Skiff's own */
     {"node-renewal-token-controller", NULL, true},        /* Skiff's own */
