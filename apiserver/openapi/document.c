@@ -51,7 +51,7 @@ static void add_local_sections(struct document *d)
     EACH (section, sections) {
         cleanup_free char *path = mem_printf("/%s", section->string);
         cleanup_remote struct remote_api *remote = remote_find(path);
-        if (!remote)
+        if (!remote && !remote_displaces(path))
             document_add_section(d, section->string);
     }
 }

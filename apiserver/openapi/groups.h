@@ -9,8 +9,6 @@
 #include "apiserver/request/request.h"
 #include "apiserver/schema/schema.h"
 
-/* Is resource i of the list the first of its group version? */
-bool group_version_first(const struct resource_list *all, size_t i);
 bool group_version_served(const struct resource_list *all, const char *group, const char *version);
 /* The resources of one version, sorted by plural name; caller frees the array. */
 const struct resource **group_version_resources(const struct resource_list *all, const char *group,

@@ -164,18 +164,21 @@ static bool name_part(const char *s)
     return true;
 }
 
+bool names_use_words_of_1_34;
+#define IN_BYTES(text) (names_use_words_of_1_34 ? text " characters" : text " bytes")
+#define KEY_WRONG QUALIFIED_WRONG " with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')"
+
 const char *name_qualified(const char *s)
 {
     const char *slash = strchr(s, '/'), *name = s;
     if (slash) {
         name = slash + 1;
         if (strchr(name, '/'))
-            return "a valid label key " QUALIFIED_WRONG
-                   " with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')";
+            return names_use_words_of_1_34 ? "a qualified name " KEY_WRONG : "a valid label key " KEY_WRONG;
         if (slash == s)
             return "prefix part must be non-empty";
         const char *why =
-            subdomain(s, (size_t)(slash - s), "prefix part must be no more than 253 bytes",
+            subdomain(s, (size_t)(slash - s), IN_BYTES("prefix part must be no more than 253"),
                       "prefix part " SUBDOMAIN_WRONG);
         if (why)
             return why;
@@ -183,14 +186,14 @@ const char *name_qualified(const char *s)
     if (!*name)
         return "name part must be non-empty";
     if (strlen(name) > 63)
-        return "name part must be no more than 63 bytes";
+        return IN_BYTES("name part must be no more than 63");
     return name_part(name) ? NULL : "name part " QUALIFIED_WRONG;
 }
 
 const char *name_label_value(const char *s)
 {
     if (strlen(s) > 63)
-        return "must be no more than 63 bytes";
+        return IN_BYTES("must be no more than 63");
     return !*s || name_part(s)
                ? NULL
                : "a valid label must be an empty string or consist of alphanumeric "

@@ -38,3 +38,6 @@ bool name_is_or_below(const char *s,
                       const char *domain); /* "a.k8s.io" and "k8s.io" are, "ak8s.io" is not */
 bool is_ip(const char *s, int family);     /* AF_INET, AF_INET6, or 0 for either */
 bool is_cidr(const char *s);
+
+/* Kubernetes 1.35 reworded the errors about labels. Set before any thread starts. */
+extern bool names_use_words_of_1_34;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/names.h"
 #include "common/base/text.h"
 #include "common/program/switches.h"
 
@@ -158,6 +159,7 @@ bool features_configure(struct error **err)
         return false;
     }
     minor = asked;
+    names_use_words_of_1_34 = !version_reached(35);
     if (minor == KUBERNETES_MINOR)
         snprintf(version, sizeof version, "%s", KUBERNETES_VERSION);
     else

@@ -48,10 +48,8 @@ def outcome(server, method, url, body):
 
 
 def comparable(answers):
-    """Without what only Go can print (diffs, its structs), and without the words that 1.36 changed."""
-    plain = (re.sub(r"value: ([{[].*[]}]|null)(:|$)", r"value: ...\2", answer.split("\n")[0]) for answer in answers)
-    plain = (answer.replace("a qualified name must", "a valid label key must") for answer in plain)
-    return sorted({re.sub(r"(no more than \d+) characters", r"\1 bytes", answer) for answer in plain})
+    """Without what only Go can print (diffs, its structs)."""
+    return sorted({re.sub(r"value: ([{[].*[]}]|null)(:|$)", r"value: ...\2", answer.split("\n")[0]) for answer in answers})
 
 
 def is_known(text):

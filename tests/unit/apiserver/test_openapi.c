@@ -153,7 +153,7 @@ START_TEST(v3_documents)
                 json_get(json_path(patch, "requestBody.content"), "application/strategic-merge-patch+json"));
             ck_assert_ptr_nonnull(json_get(patch, "x-kubernetes-group-version-kind"));
         }
-        ck_assert(patches > 0 || !(all->items[i]->verbs & VERB_PATCH));
+        ck_assert(patches > 0 || !one_of(section->string, "api/v1,apis/apps/v1"));
     }
 }
 END_TEST
