@@ -40,8 +40,9 @@ bool admin_access_authorize(struct admission_request *a, struct error **err)
     if (!same_text(a->r->group, "resource.k8s.io"))
         return true;
     cleanup_field_errors struct field_errors errors = {0};
-    check_list(a, "spec.devices.requests", "exactly.adminAccess", &errors);
-    check_list(a, "spec.spec.devices.requests", "exactly.adminAccess", &errors);
+    const char *flag = same_text(a->r->version, "v1beta1") ? "adminAccess" : "exactly.adminAccess";
+    check_list(a, "spec.devices.requests", flag, &errors);
+    check_list(a, "spec.spec.devices.requests", flag, &errors);
     check_list(a, "status.allocation.devices.results", "adminAccess", &errors);
     return field_errors_check(&errors, a->r->group, a->r->kind, admission_object_name(a), err);
 }

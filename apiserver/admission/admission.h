@@ -29,6 +29,7 @@ struct admission_request {
         *type;        /* of object and old: a Pod, a Binding, a Scale, PodExecOptions, ... */
     cJSON *object;    /* NULL on delete; changed in place, so that it stays where it is */
     const cJSON *old; /* NULL on create and connect */
+    const char *verb; /* as it was authorized; NULL if the server itself writes */
     bool dry_run;
     const struct api_user *user;
     struct storage *storage;

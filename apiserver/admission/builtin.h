@@ -50,6 +50,10 @@ admission_step mutating_policies_mutate, validating_policies_validate;
 admission_step policy_params_authorize;
 /* Which namespaces may claim devices that others use. */
 admission_step admin_access_authorize;
+/* Who may allocate and reserve a ResourceClaim, and who may report on a driver's devices. */
+admission_step claim_status_authorize;
+/* Adds the devices that a new ResourceClaim takes from quotas. */
+void claim_quota_add_usage(const struct admission_request *a, cJSON *used);
 /* Other people's servers (webhook.h). */
 admission_step mutating_webhooks_mutate, validating_webhooks_validate;
 void webhook_rounds_free(struct webhook_rounds *r); /* may be NULL */

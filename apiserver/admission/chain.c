@@ -115,6 +115,7 @@ bool admission_validate(struct admission_request *a, struct error **err)
 {
     adopt_object_name(a);
     if (!policy_params_authorize(a, err) || !pod_certificate_signing_authorize(a, err) ||
+        !claim_status_authorize(a, err) ||
         !admin_access_authorize(a, err)) /* no plug-ins: they cannot be disabled */
         return false;
     for (size_t i = 0; i < ARRAY_LEN(chain); i++)

@@ -126,6 +126,8 @@ static void compute_usage(struct asked *a)
     a->delta = cJSON_CreateObject();
     a->names = cJSON_CreateArray();
     quota_add_usage(r->group, r->plural, a->object, a->delta);
+    if (!a->old && admission_concerns(a->request, "resourceclaims.resource.k8s.io"))
+        claim_quota_add_usage(a->request, a->delta);
     if (a->old) {
         cleanup_json cJSON *before = cJSON_CreateObject();
         quota_add_usage(r->group, r->plural, a->old, before);

@@ -251,6 +251,8 @@ RULES(device_taint_eviction) = {
     RULE("delete,get,list,watch", "", "pods"),
     RULE("patch,update", "", "pods/status"),
     RULE(READ, "resource.k8s.io", "resourceclaims,resourceslices"),
+    RULE(READ, "resource.k8s.io", "deviceclasses,devicetaintrules"),
+    RULE("patch,update", "resource.k8s.io", "devicetaintrules/status"),
     EVENTS,
     RULES_END,
 };
@@ -259,6 +261,7 @@ RULES(resource_claim) = {
     RULE("update", "", "pods/finalizers"),
     RULE("create,delete,get,list,watch", "resource.k8s.io", "resourceclaims"),
     RULE("patch,update", "resource.k8s.io", "resourceclaims,resourceclaims/status"),
+    RULE("patch,update", "resource.k8s.io", "resourceclaims/binding"),
     RULE("patch,update", "", "pods/status"),
     EVENTS,
     RULES_END,

@@ -4,6 +4,7 @@
  *
  * A hidden resource keeps its watch cache and its objects; requests and discovery do not see it. */
 #include "apiserver/kinds/availability.h"
+#include "apiserver/kinds/dra.h"
 #include "apiserver/schema/schema.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -36,6 +37,8 @@ static const struct lifecycle {
     {RESOURCE, "v1", "devicetaintrules", 37, 37, 0, 0, FEATURE_DRADeviceTaintRules},
     {RESOURCE, "v1beta2", "devicetaintrules", 36, 0, 39, 42, FEATURE_DRADeviceTaintRules},
     {RESOURCE, "v1beta2", DEVICES, 33, 0, 36, 39, FEATURE_NONE},
+    {RESOURCE, "v1beta1", DEVICES, 32, 0, 35, 38, FEATURE_NONE},
+    {RESOURCE, "v1alpha3", "devicetaintrules", 35, 0, 36, 39, FEATURE_DRADeviceTaintRules},
     {"storage.k8s.io", "v1beta1", "volumeattributesclasses", 31, 0, 34, 37, FEATURE_NONE},
     {MIGRATION, "v1", "storageversionmigrations", 37, 37, 0, 0, FEATURE_StorageVersionMigrator},
     {MIGRATION, "v1beta1", "storageversionmigrations", 35, 37, 37, 40,
@@ -125,6 +128,8 @@ static void register_version(const struct resource *stored, const char *version)
         r->stored_as = stored;
         r->from_stored = r->to_stored = convert_api_version;
     }
+    if (same_text(r->group, RESOURCE) && same_text(version, "v1beta1"))
+        dra_use_v1beta1(r);
     register_resource(r);
 }
 

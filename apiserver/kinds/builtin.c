@@ -1,5 +1,6 @@
 #include "apiserver/kinds/builtin.h"
 #include "apiserver/kinds/availability.h"
+#include "apiserver/kinds/dra.h"
 
 #define REGISTER(list)                                                                             \
     extern struct resource *const kinds_##list[];                                                  \
@@ -38,7 +39,9 @@ void kinds_register(void)
     REGISTER(apiextensions);
     REGISTER(apiregistration);
     REGISTER(scheduling);
+    dra_choose_field_selectors();
     REGISTER(resource);
+    REGISTER(device_taint_rule);
     REGISTER(core_component_status);
 }
 

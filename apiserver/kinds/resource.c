@@ -2,14 +2,18 @@
  * ResourceClaimTemplates and ResourceSlices. Most of their validation is in the checks that the
  * schema names. CEL selectors are only compiled and their cost estimated; the scheduler runs
  * them. */
+#include <ctype.h>
 #include <string.h>
+#include "apiserver/kinds/dra.h"
 #include "apiserver/kinds/kind.h"
 #include "apiserver/object/metadata.h"
 #include "cel/device.h"
 #include "common/json/json_index.h"
+#include "common/api/devices.h"
 #include "common/api/quantity.h"
 #include "common/api/quota.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 
 /* --- checks that the schema names --- */
 
@@ -103,25 +107,58 @@ const char *name_interface_address(const char *s)
                : "must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)";
 }
 
+void check_device_effect(const cJSON *t, const struct field_path *p, struct field_errors *e)
+{
+    if (!version_reached(35) && same_text(text_of(t, "effect"), "None"))
+        field_not_supported(e, PATH_CHILD(p, "effect"), "None", "NoExecute,NoSchedule");
+}
+
 void check_device_toleration(const cJSON *t, const struct field_path *p, struct field_errors *e)
 {
     const char *value = text_of(t, "value");
+    check_device_effect(t, p, e);
     if (strcmp(text_of(t, "operator"), "Exists") != 0)
         check_format(value, name_label_value, PATH_CHILD(p, "value"), e);
     else if (*value)
         field_invalid_str(e, PATH_CHILD(p, "value"), value, "must be empty for operator `Exists`");
 }
 
+/* The name of an attribute or a capacity: a C identifier, which may follow a domain and a slash. */
+const char *name_device_attribute(const char *s)
+{
+    enum { DOMAIN_MAX = 63, IDENTIFIER_MAX = 32 };
+    const char *slash = strchr(s, '/'), *name = slash ? slash + 1 : s;
+    if (strchr(name, '/') && !version_reached(35))
+        return NULL; /* Kubernetes 1.34 does not check such a name */
+    cleanup_free char *domain = slash ? mem_strndup(s, (size_t)(slash - s)) : NULL;
+    if (domain && strlen(domain) > DOMAIN_MAX)
+        return "the domain must be no more than 63 bytes";
+    if (strlen(name) > IDENTIFIER_MAX)
+        return "the name must be no more than 32 bytes";
+    const char *end = name;
+    while (isalnum((unsigned char)*end) || *end == '_')
+        end++;
+    if (*end || !*name || isdigit((unsigned char)*name))
+        return "a valid C identifier must start with alphabetic character or '_', followed by a "
+               "string of alphanumeric characters or '_' (e.g. 'my_name',  or 'MY_NAME',  or "
+               "'MyName', regex used for validation is '[A-Za-z_][A-Za-z0-9_]*')";
+    return domain ? name_caseless_dns_subdomain(domain) : NULL;
+}
+
 void check_device_constraint(const cJSON *c, const struct field_path *p, struct field_errors *e)
 {
-    if (!*text_of(c, "matchAttribute") && !*text_of(c, "distinctAttribute"))
+    const char *field = json_get(c, "matchAttribute") ? "matchAttribute" : "distinctAttribute";
+    const char *name = json_str(c, field);
+    if (name)
+        check_format(name, name_device_attribute, PATH_CHILD(p, field), e);
+    else if (feature_enabled(FEATURE_DRAConsumableCapacity))
         field_required(e, p,
                        "exactly one of \"matchAttribute\" or \"distinctAttribute\" is required, "
                        "but multiple fields are set");
-    EACH (name, c) {
-        if (cJSON_IsString(name) && *name->valuestring && !strchr(name->valuestring, '/'))
-            field_invalid(e, PATH_CHILD(p, name->string), name, "must include a domain");
-    }
+    else
+        field_required(e, PATH_CHILD(p, "matchAttribute"), "");
+    if (name && *name && !strchr(name, '/'))
+        field_invalid_str(e, PATH_CHILD(p, field), name, "must include a domain");
 }
 
 void check_device_attribute(const cJSON *attribute, const struct field_path *p,
@@ -151,12 +188,36 @@ static void check_valid_values(const cJSON *policy, struct quantity all, const s
             field_invalid(e, PATH_INDEX(p, i), v, "option is larger than capacity value");
         if (i && q.nano < last.nano)
             field_invalid(e, PATH_INDEX(p, i), v, "values must be sorted in ascending order");
+        if (i && q.nano != last.nano && device_range_amount(q) == device_range_amount(last))
+            field_duplicate(e, PATH_INDEX(p, i), v);
         last = q;
         i++;
     }
     if (!json_has_str(json_get(policy, "validValues"), text_of(policy, "default")))
         field_invalid(e, p, json_get(policy, "default"),
                       "default value is not valid according to the requestPolicy");
+}
+
+/* A range with a fraction is computed in thousandths, so all of its amounts must fit those. */
+static void check_fractions(const cJSON *policy, const struct field_path *p, struct field_errors *e)
+{
+    static const char *const names[] = {"default", "min", "max", "step"};
+    struct quantity amounts[ARRAY_LEN(names)] = {0};
+    char text[QUANTITY_TEXT_MAX];
+    bool fractional = false;
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        quota_amount(i ? json_get(policy, "validRange") : policy, names[i], &amounts[i]);
+        fractional |= device_range_amount(amounts[i]) % 1000000000 != 0;
+    }
+    for (size_t i = 0; fractional && i < ARRAY_LEN(names); i++)
+        if ((__int128)quantity_milli_value(amounts[i]) * 1000000 != amounts[i].nano)
+            field_invalid_str(e, PATH_CHILD(p, names[i]), quantity_print(amounts[i], text),
+                              "value cannot be represented as a milli value");
+}
+
+static bool is_between_steps(struct quantity q, struct quantity min, struct quantity step)
+{
+    return (device_range_amount(q) - device_range_amount(min)) % device_range_amount(step) != 0;
 }
 
 static void check_valid_range(const cJSON *policy, struct quantity all, const struct field_path *p,
@@ -166,6 +227,7 @@ static void check_valid_range(const cJSON *policy, struct quantity all, const st
     struct quantity usual, min, max, step;
     if (!quota_amount(range, "min", &min) || !quota_amount(policy, "default", &usual))
         return;
+    check_fractions(policy, p, e);
     bool bounded = quota_amount(range, "max", &max),
          stepped = quota_amount(range, "step", &step) && step.nano > 0;
     const struct {
@@ -178,8 +240,8 @@ static void check_valid_range(const cJSON *policy, struct quantity all, const st
         {bounded && usual.nano > max.nano, "max", "default is more than max"},
         {stepped && min.nano + step.nano > all.nano, "step",
          "one step is larger than capacity value"},
-        {stepped && ((usual.nano - min.nano) % step.nano ||
-                     (bounded && (max.nano - min.nano) % step.nano)),
+        {stepped &&
+             (is_between_steps(usual, min, step) || (bounded && is_between_steps(max, min, step))),
          "step", "value is not a multiple of a given step"},
     };
     for (size_t i = 0; i < ARRAY_LEN(faults); i++)
@@ -256,6 +318,27 @@ static int count_places(const cJSON *o, const char *const *ways, struct buf *nam
     return n;
 }
 
+/* In 1.34, a device can only consume the counters of its own slice. */
+static void check_own_counters(const cJSON *spec, const cJSON *device, struct json_index *index,
+                               const struct field_path *p, struct field_errors *e)
+{
+    int i = 0;
+    EACH (consumed, json_get(device, "consumesCounters")) {
+        const struct field_path *at = PATH_INDEX(PATH_CHILD(p, "consumesCounters"), i++);
+        const char *name = text_of(consumed, "counterSet");
+        const cJSON *set = json_index_find(index, json_get(spec, "sharedCounters"), "name", name);
+        if (!set)
+            field_invalid_str(
+                e, PATH_CHILD(at, "counterSet"), name,
+                "must reference a counterSet defined in the ResourceSlice sharedCounters");
+        EACH (counter, set ? json_get(consumed, "counters") : NULL)
+            if (!json_index_get(index, json_get(set, "counters"), counter->string))
+                field_invalid_str(
+                    e, PATH_CHILD(at, "counters"), counter->string,
+                    "must reference a counter defined in the ResourceSlice sharedCounters");
+    }
+}
+
 void check_slice(const cJSON *spec, const struct field_path *p, struct field_errors *e)
 {
 #define ONE_PLACE                                                                                  \
@@ -268,13 +351,16 @@ void check_slice(const cJSON *spec, const struct field_path *p, struct field_err
         field_required(e, p, ONE_PLACE);
     else if (places > 1)
         field_invalid_str(e, p, buf_str(&names), ONE_PLACE ", but multiple fields are set");
-    if (json_get(spec, "sharedCounters") && json_get(spec, "devices"))
+    if (version_reached(35) && json_get(spec, "sharedCounters") && json_get(spec, "devices"))
         field_invalid_str(e, p, "", "only one of `sharedCounters` or `devices` is allowed");
+    cleanup_json_index struct json_index index = {0};
     bool each = json_bool(spec, "perDeviceNodeSelection", false);
     const struct field_path list = {p, "devices", NULL, 0};
     int i = 0;
     EACH (device, json_get(spec, "devices")) {
         const struct field_path at = {&list, NULL, NULL, i++};
+        if (!version_reached(35))
+            check_own_counters(spec, device, &index, &at, e);
         cleanup_buf struct buf own = {0};
         int n = count_places(device,
                              (const char *const[]){"nodeName", "nodeSelector", "allNodes", NULL},
@@ -362,7 +448,8 @@ static void default_device_request(cJSON *r)
 static void default_device_requests(const cJSON *claim_spec)
 {
     EACH (r, json_path(claim_spec, "devices.requests")) {
-        default_device_request(json_get(r, "exactly"));
+        bool is_v1beta1 = *text_of(r, "deviceClassName");
+        default_device_request(is_v1beta1 ? r : json_get(r, "exactly"));
         EACH (s, json_get(r, "firstAvailable")) {
             default_device_request(s);
         }
@@ -374,13 +461,21 @@ static void default_resourceclaim(cJSON *o)
     default_device_requests(json_get(o, "spec"));
 }
 
-static bool is_allocated(const cJSON *results, const cJSON *device)
+/* Deallocating a claim also removes what drivers have reported about its devices. */
+static bool prepare_resourceclaim(cJSON *claim, const cJSON *old, const struct subresource *sub,
+                                  struct error **err)
 {
-    EACH (r, results)
-        if (json_equal_at(r, device, "driver") && json_equal_at(r, device, "pool") &&
-            json_equal_at(r, device, "device") && json_equal_at(r, device, "shareID"))
-            return true;
-    return false;
+    cJSON *devices = json_path(claim, "status.devices");
+    if (devices && !json_path(claim, "status.allocation")) {
+        for (cJSON *device = devices->child, *next; device; device = next) {
+            next = device->next;
+            if (device_find(json_path(old, CLAIM_RESULTS), device))
+                cJSON_Delete(cJSON_DetachItemViaPointer(devices, device));
+        }
+        if (!devices->child)
+            json_remove(claim, "status.devices");
+    }
+    return workload_prepare(claim, old, sub, err);
 }
 
 /* Devices may be given and taken back, but not exchanged under the pods that use them. */
@@ -404,15 +499,16 @@ static void validate_resourceclaim(const cJSON *object, const cJSON *old,
             PATH_CHILD(PATH_INDEX(PATH_ROOT("status.allocation.devices.results"), i++), "request"),
             e);
     i = 0;
-    EACH (device, allocation ? json_get(status, "devices") : NULL) {
-        if (!is_allocated(results, device))
+    EACH (device, json_get(status, "devices")) {
+        if (!device_find(results, device))
             field_invalid(e, PATH_INDEX(PATH_ROOT("status.devices"), i), device,
                           "must be an allocated device in the claim");
         i++;
     }
 }
 
-/* As in Kubernetes, a write to /status owns the metadata that it states, which is not stored. */
+/* As in Kubernetes, a write to /status owns the metadata that it states, which is not stored.
+ */
 static const char *const *resourceclaim_unowned(const struct subresource *sub)
 {
     static const char *const object[] = {"status", NULL}, *const status[] = {"spec", NULL};
@@ -432,7 +528,7 @@ static struct resource resource_resourceclaims = {
     .columns = columns_resourceclaim,
     .row = row_resourceclaim,
     .has_status = true,
-    .prepare = workload_prepare,
+    .prepare = prepare_resourceclaim,
     .status_keeps = "metadata",
     .unowned = resourceclaim_unowned,
     .set_defaults = default_resourceclaim,
@@ -488,9 +584,11 @@ static void default_resourceslice(cJSON *slice)
     schema_default(schema_find("resource.k8s.io", "v1", "ResourceSlice"), slice);
     char now[TIME_TEXT_MAX];
     meta_now(now);
-    EACH (device, json_path(slice, "spec.devices"))
-        EACH (taint, json_get(device, "taints"))
+    EACH (device, json_path(slice, "spec.devices")) {
+        const cJSON *of_v1beta1 = json_get(device, "basic");
+        EACH (taint, json_get(of_v1beta1 ? of_v1beta1 : device, "taints"))
             default_string(taint, "timeAdded", now);
+    }
 }
 
 static struct resource resource_resourceslices = {
@@ -505,9 +603,14 @@ static struct resource resource_resourceslices = {
     .row = row_resourceslice,
     .set_defaults = default_resourceslice,
     .generation = true,
-    .field_selectors = NAMES("spec.driver", "spec.nodeName"),
     .returns_deleted = true,
 };
+
+void dra_choose_field_selectors(void)
+{
+    static const char *const fields[] = {"spec.pool.name", "spec.driver", "spec.nodeName", NULL};
+    resource_resourceslices.field_selectors = version_reached(37) ? fields : fields + 1;
+}
 
 struct resource *const kinds_resource[] = {&resource_deviceclasses, &resource_resourceclaims,
                                            &resource_resourceclaimtemplates,

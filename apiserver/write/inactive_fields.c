@@ -28,7 +28,6 @@ static const struct inactive_field {
     {POD_SPEC, "volumes.*", IN_TREE_VOLUMES, MOUNT},
     {"PersistentVolume", "spec", IN_TREE_VOLUMES, MOUNT},
     {"CSIDriver", "spec", "seLinuxMount,nodeAllocatableUpdatePeriodSeconds", NO_EFFECT},
-    {"DeviceClass", "spec", "extendedResourceName", SCHEDULER},
 };
 
 struct search {

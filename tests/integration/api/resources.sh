@@ -67,6 +67,8 @@ kind "networkpolicies netpol networkpolicy" 'NAME|POD-SELECTOR|AGE' '^x\|app=x\|
     "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: x}, spec: {podSelector: {matchLabels: {app: x}}, ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}], ports: [{port: 80}]}]}}"
 kind "deviceclasses deviceclass" 'NAME|AGE' '^x\|[0-9]+s$' \
     "{apiVersion: resource.k8s.io/v1, kind: DeviceClass, metadata: {name: x}, spec: {selectors: [{cel: {expression: 'device.driver == \"d\"'}}]}}"
+kind "devicetaintrules devicetaintrule" 'NAME|KEY|VALUE|EFFECT|TIMEADDED|AGE' '^x\|k\|v\|None\|[0-9]+s\|[0-9]+s$' \
+    "{apiVersion: resource.k8s.io/v1, kind: DeviceTaintRule, metadata: {name: x}, spec: {taint: {key: k, value: v, effect: None}}}"
 kind "resourceclaims resourceclaim" 'NAME|STATE|AGE' '^x\|pending\|[0-9]+s$' \
     "{apiVersion: resource.k8s.io/v1, kind: ResourceClaim, metadata: {name: x}, spec: {devices: {requests: [{name: r, exactly: {deviceClassName: x}}]}}}"
 kind "resourceclaimtemplates resourceclaimtemplate" 'NAME|AGE' '^x\|[0-9]+s$' \
