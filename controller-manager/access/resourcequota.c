@@ -10,6 +10,7 @@
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/framework/discovery.h"
 #include "controller-manager/framework/objects.h"
+#include "controller-manager/access/quota_claims.h"
 #include "controller-manager/access/quota_pods.h"
 #include "controller-manager/framework/requests.h"
 
@@ -18,6 +19,7 @@ enum { COUNT_AGAIN_MS = 60000, ASK_AGAIN_MS = 10000 };
 struct quotas {
     struct informer *quotas, *pods;
     struct quota_pods *classes;
+    struct quota_claims devices;
     struct discovery kinds; /* the worker's */
 };
 
@@ -52,6 +54,8 @@ static void add_alike(void *tally, const cJSON *sample, size_t count)
 static void add_objects(struct quotas *s, struct informer *i, struct tally *t)
 {
     const char *ns = json_str_or(t->quota, "metadata.namespace", "");
+    if (i == s->devices.claims && quota_in_scope(t->quota, t->group, t->plural, NULL))
+        quota_claims_add(&s->devices, ns, t->used);
     if (!*t->group && !strcmp(t->plural, "pods")) {
         quota_pods_each_class(s->classes, ns, add_alike, t);
     } else if (!*t->group && one_of(t->plural, "services,persistentvolumeclaims")) {
@@ -229,6 +233,10 @@ static void setup_resource_quotas(struct controller *c)
     s->quotas = manager_informer(c->manager, "v1", "resourcequotas");
     s->pods = manager_informer(c->manager, "v1", "pods");
     s->classes = quota_pods_new(s->pods);
+    s->devices = (struct quota_claims){
+        manager_informer(c->manager, "resource.k8s.io/v1", "resourceclaims"),
+        manager_informer(c->manager, "resource.k8s.io/v1", "deviceclasses"), s->pods};
+    informer_add_handler(s->devices.claims, on_counted, c);
     informer_add_handler(s->quotas, on_quota, c);
     informer_add_handler(s->pods, on_pod, c);
     informer_add_handler(manager_informer(c->manager, "v1", "services"), on_changeable, c);
