@@ -4,6 +4,7 @@
 #include "scheduler/algorithm.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "scheduler/devices/extended.h"
 #include "scheduler/devices/plan.h"
 #include "scheduler/extender.h"
 #include "scheduler/volumes.h"
@@ -273,7 +274,7 @@ static struct remembered_failure *memory_of(struct algorithm *a, const struct po
                                             const struct profile *profile)
 {
     if (!pod_is_interchangeable(pod) || a->extender_count || profile->has_hard_defaults ||
-        cache_nomination(a->cache, pod->uid))
+        cache_nomination(a->cache, pod->uid) || extended_resources_wanted(a->cache, pod->template))
         return NULL;
     return &a->failures[pod->template->interned.id % REMEMBERED_FAILURES];
 }
@@ -312,7 +313,7 @@ void schedule_pod(struct algorithm *a, const struct pod_info *pod, const struct 
     reasons_clear(&s.reasons);
     free(s.cycle.nodes);
     free(s.contested);
-    if (known && !out->node && !out->nominated && !out->is_error) {
+    if (known && !out->node && !out->nominated && !out->is_error && !out->deallocate) {
         forget_failure(known);
         *known = (struct remembered_failure){id, a->cache->generation, out->events,
                                              mem_strdup(out->message), mem_strdup(out->rejections)};

@@ -248,7 +248,7 @@ static enum job_result run_report(struct job *job, bool cancelled)
     step_set_current(j->step);
     write_unscheduled(j->binder->client, j->pod, j->reason, j->message, j->node);
     if (j->claim)
-        device_claim_deallocate(j->binder->client, j->claim);
+        device_claim_release(j->binder->client, j->claim, j->pod);
     return finish(j);
 }
 

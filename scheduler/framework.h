@@ -23,6 +23,7 @@ struct owners {
     struct informer *csi_drivers, *capacities; /* where there is room for new volumes */
     struct informer *budgets;                  /* PodDisruptionBudgets */
     struct informer *resource_claims, *resource_slices, *device_classes;
+    struct informer *taint_rules; /* NULL while their gate is off */
     struct device_stock *device_stock;
 };
 

@@ -1,5 +1,6 @@
 #include "scheduler/hints.h"
 #include "common/base/text.h"
+#include "scheduler/devices/extended.h"
 
 #define ROOM_EVENTS (EVENT_ROOM | EVENT_NODE_ALLOCATABLE)
 #define POD_EVENTS  (EVENT_POD_ADD | EVENT_POD_LABEL | EVENT_POD_DELETE)
@@ -9,6 +10,8 @@ static bool room_may_help(const struct cluster_change *change, const struct pod_
 {
     const struct node_info *n = change->node;
     if (!n || !profile->checks_all_resources || cache_nomination(change->cache, waiting->uid))
+        return true;
+    if (extended_resources_wanted(change->cache, waiting->template))
         return true;
     return n->known && (n->lowest_priority < waiting->priority ||
                         node_info_has_room(n, &waiting->template->requests));

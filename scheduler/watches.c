@@ -6,6 +6,8 @@
 #include "common/json/json.h"
 #include "common/json/json_skim.h"
 #include "common/base/mem.h"
+#include "common/api/devices.h"
+#include "scheduler/devices/extended.h"
 #include "scheduler/devices/stock.h"
 #include "scheduler/hints.h"
 #include "scheduler/metrics.h"
@@ -268,6 +270,18 @@ static void on_device(void *watches, enum informer_event event, const struct kub
     workers_wake(w->workers);
 }
 
+static void on_device_class(void *watches, enum informer_event event, const struct kube_object *old,
+                            const struct kube_object *now)
+{
+    (void)event, (void)old, (void)now;
+    struct watches *w = watches;
+    cache_lock(w->cache);
+    extended_resources_index(w->cache, w->owners.device_classes);
+    cache_unlock(w->cache);
+    /* Nodes may now provide an extended resource that they lacked. */
+    queue_event(w->queue, EVENT_DEVICE | EVENT_NODE_ALLOCATABLE, NULL, NULL);
+}
+
 /* --- life --- */
 
 static struct informer *add_informer(struct watches *w, struct informer_options options)
@@ -325,7 +339,11 @@ void watches_start(struct watches *w)
                         "spec.selector status.disruptionsAllowed status.disruptedPods", NULL);
     o->resource_claims = follow(w, devices, "resourceclaims", NULL, on_device);
     o->resource_slices = follow(w, devices, "resourceslices", NULL, on_device);
-    o->device_classes = follow(w, devices, "deviceclasses", NULL, on_device);
+    o->device_classes = follow(w, devices, "deviceclasses", NULL, on_device_class);
+    if (taint_rule_api_version()) {
+        o->taint_rules = follow(w, taint_rule_api_version(), "devicetaintrules", "spec", on_device);
+    }
+    informer_add_index(o->resource_claims, CLAIMS_BY_OWNER, informer_index_controller_uid);
     o->device_stock = device_stock_new(o->resource_slices, o->resource_claims);
 
     selector_index_add_to_services(o->services);

@@ -52,6 +52,7 @@ void cache_destroy(struct cache *c)
     strmap_clear(&c->namespaces, free_labels);
     strmap_clear(&c->assumed_volumes, free);
     strmap_clear(&c->assumed_claims, free);
+    strmap_clear(&c->device_resources, free);
     strmap_clear(&c->assumed_allocations, NULL);
     buf_free(&c->scratch);
     free(c->nodes);

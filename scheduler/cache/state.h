@@ -18,6 +18,8 @@ struct cache {
     struct strmap namespaces;  /* their labels */
     struct strmap images;
     struct strmap claim_users; /* the number of pods for each PersistentVolumeClaim's key */
+    struct strmap
+        device_resources; /* extended resource -> name of the DeviceClass that provides it */
 
     /* Decided, but not in the API yet. */
     struct strmap assumed_volumes;     /* PersistentVolume -> claim's key (volumes.h) */

@@ -35,10 +35,11 @@ struct device_pick {
     const struct device_candidate *candidate;
 };
 
-/* Starts zeroed but for the inventory and the deadline. */
+/* Starts zeroed but for the inventory, the deadline and the rules. */
 struct allocator {
     struct inventory *inventory; /* borrowed */
     int64_t deadline_ms;         /* monotonic: no node is searched after it */
+    struct kube_object_list taint_rules;
     struct device_request *requests;
     size_t request_count;
     struct device_pick picks[POD_DEVICES_MAX]; /* of the last search */
@@ -50,6 +51,8 @@ struct allocator {
 /* The claim is borrowed. False when a class is missing or a selector is broken. */
 bool allocator_add_claim(struct allocator *a, const struct kube_object *claim,
                          const struct kube_object_list *classes, struct error **err);
+/* Drops all requests but the first `count`. */
+void allocator_keep_requests(struct allocator *a, size_t count);
 void allocator_clear(struct allocator *a);
 bool request_find_candidates(const struct allocator *a, struct device_request *r,
                              const struct node_info *n, struct error **err);

@@ -5,11 +5,13 @@
 #include "scheduler/devices/plan.h"
 #include <string.h>
 #include "common/json/json.h"
+#include "common/api/devices.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 
-#define FINALIZER "resource.kubernetes.io/delete-protection"
+#define FINALIZER       "resource.kubernetes.io/delete-protection"
+#define EXTENDED_STATUS "status.extendedResourceClaimStatus"
 
 bool device_claim_is_reserved_for(const cJSON *claim, const struct pod_info *pod)
 {
@@ -45,7 +47,7 @@ static bool update_claim(struct kube_client *client, const struct kube_object *c
     return *json != NULL;
 }
 
-void device_claim_deallocate(struct kube_client *client, const struct kube_object *claim)
+static void deallocate_claim(struct kube_client *client, const struct kube_object *claim)
 {
     cleanup_error struct error *err = NULL;
     cleanup_json cJSON *json = json_dup(claim->json);
@@ -54,14 +56,82 @@ void device_claim_deallocate(struct kube_client *client, const struct kube_objec
         log_warn("Cannot deallocate a claim", "claim", claim->key, "error", error_message(err));
 }
 
+static bool is_extended_claim_of(const cJSON *claim, const struct pod_info *pod)
+{
+    return !strcmp(json_str_or(extended_claim_owner(claim), "uid", ""), pod->uid);
+}
+
+/* Names the step's claim in the pod's status, or none if step is NULL. Only a pod without a node is
+ * changed: a binding that seemed to fail may have succeeded. */
+static bool write_extended_status(struct kube_client *client, const struct pod_info *pod,
+                                  const struct device_step *step, struct error **err)
+{
+    cleanup_free char *path = kube_path_new("v1", "pods", pod->ns, pod->name, NULL);
+    cleanup_free char *status_path = mem_printf("%s/status", path);
+    cleanup_json cJSON *now = kube_get(client, path, err), *patch = cJSON_CreateObject();
+    if (!now)
+        return false;
+    if (json_str(now, "spec.nodeName")) {
+        error_set(err, 409, "Conflict", "pod %s is already assigned to a node", pod->name);
+        return false;
+    }
+    json_set_str(patch, "metadata.uid", pod->uid);
+    json_set_str(patch, "metadata.resourceVersion", json_str(now, "metadata.resourceVersion"));
+    json_set(patch, EXTENDED_STATUS, step ? cJSON_CreateObject() : cJSON_CreateNull());
+    if (step) {
+        json_set_str(patch, EXTENDED_STATUS ".resourceClaimName", step->claim->name);
+        json_set(patch, EXTENDED_STATUS ".requestMappings", json_dup(step->mappings));
+    }
+    cleanup_json cJSON *stored = kube_merge_patch(client, status_path, patch, err);
+    if (stored && step && !json_path(stored, EXTENDED_STATUS)) {
+        error_set(err, 412, "", "the API server's feature gate DRAExtendedResource is off");
+        return false;
+    }
+    return stored != NULL;
+}
+
+void device_claim_release(struct kube_client *client, const struct kube_object *claim,
+                          const struct pod_info *pod)
+{
+    cleanup_error struct error *err = NULL;
+    cleanup_free char *path = claim_path(claim, NULL);
+    if (!is_extended_claim_of(claim->json, pod)) {
+        deallocate_claim(client, claim);
+    } else if (write_extended_status(client, pod, NULL, &err)) {
+        deallocate_claim(client, claim);
+        kube_delete(client, path, claim->uid, -1, NULL, &err);
+    }
+    if (err && err->code != 404 && err->code != 409)
+        log_warn("Cannot delete a claim", "claim", claim->key, "error", error_message(err));
+}
+
+/* The claim as it is stored; the caller's. That for extended resources is created if it is missing.
+ */
+static cJSON *fetch_claim(struct kube_client *client, const struct device_step *step,
+                          struct error **err)
+{
+    cleanup_free char *path = claim_path(step->claim, NULL);
+    cJSON *stored = kube_get(client, path, step->mappings ? NULL : err);
+    if (stored || !step->mappings)
+        return stored;
+    cleanup_free char *all =
+        kube_path_new("resource.k8s.io/v1", "resourceclaims", step->claim->ns, NULL, NULL);
+    cleanup_json cJSON *claim = json_dup(step->claim->json);
+    json_remove(claim, "metadata.uid");
+    json_append_str(json_ensure_array(claim, "metadata.finalizers"), FINALIZER);
+    return kube_create(client, all, claim, err);
+}
+
 /* Does the choice of the node hold for the claim as it is now? */
-static bool decision_holds(const struct device_step *step, const cJSON *now)
+static bool decision_holds(const struct device_step *step, const cJSON *now,
+                           const struct pod_info *pod)
 {
     const cJSON *has = json_path(now, "status.allocation");
     const cJSON *planned =
         step->allocation ? step->allocation : json_path(step->claim->json, "status.allocation");
-    if (strcmp(json_str_or(now, "metadata.uid", ""), step->claim->uid) != 0 ||
-        json_path(now, "metadata.deletionTimestamp"))
+    bool same = step->mappings ? is_extended_claim_of(now, pod)
+                               : !strcmp(json_str_or(now, "metadata.uid", ""), step->claim->uid);
+    if (!same || json_path(now, "metadata.deletionTimestamp"))
         return false;
     return has ? json_equal(json_get(has, "nodeSelector"), json_get(planned, "nodeSelector"))
                : step->allocation != NULL;
@@ -70,11 +140,10 @@ static bool decision_holds(const struct device_step *step, const cJSON *now)
 static bool reserve_claim(struct kube_client *client, struct device_step *step,
                           const struct pod_info *pod, struct error **err)
 {
-    cleanup_free char *path = claim_path(step->claim, NULL);
-    cleanup_json cJSON *now = kube_get(client, path, err);
+    cleanup_json cJSON *now = fetch_claim(client, step, err);
     if (!now)
         return false;
-    if (!decision_holds(step, now)) {
+    if (!decision_holds(step, now, pod)) {
         error_set(err, 412, "", "resourceclaim \"%s\" has changed meanwhile", step->claim->name);
         return false;
     }
@@ -102,27 +171,14 @@ static bool reserve_claim(struct kube_client *client, struct device_step *step,
 
 /* --- devices that must become ready before the pod is bound --- */
 
-static bool is_same_device(const cJSON *x, const cJSON *y)
-{
-    static const char *const keys[] = {"driver", "pool", "device", "shareID"};
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
-        if (!json_equal(json_get(x, keys[i]), json_get(y, keys[i])))
-            return false;
-    return true;
-}
-
 /* How many of the conditions that a device's result names in `list` its driver has set to True. */
 static int count_true_conditions(const cJSON *claim, const cJSON *result, const char *list)
 {
-    const cJSON *status, *c;
+    const cJSON *status = device_find(json_path(claim, "status.devices"), result), *c;
     int count = 0;
-    cJSON_ArrayForEach (status, json_path(claim, "status.devices")) {
-        if (!is_same_device(status, result))
-            continue;
-        cJSON_ArrayForEach (c, json_get(status, "conditions")) {
-            count += json_has_str(json_get(result, list), json_str_or(c, "type", "")) &&
-                     !strcmp(json_str_or(c, "status", ""), "True");
-        }
+    cJSON_ArrayForEach (c, json_get(status, "conditions")) {
+        count += json_has_str(json_get(result, list), json_str_or(c, "type", "")) &&
+                 !strcmp(json_str_or(c, "status", ""), "True");
     }
     return count;
 }
@@ -146,7 +202,7 @@ static bool claim_is_ready(struct kube_client *client, const struct kube_object 
         return ready;
     error_setf(err, "claim %s: device binding %s", claim->name, failed ? "failed" : "timeout");
     if (!device_claim_other_users(claim->json, pod))
-        device_claim_deallocate(client, claim);
+        deallocate_claim(client, claim);
     return false;
 }
 
@@ -155,7 +211,9 @@ static bool claim_is_ready(struct kube_client *client, const struct kube_object 
 static bool watch_shows(struct informer *claims, const struct device_step *step)
 {
     cleanup_object struct kube_object *seen = informer_get(claims, step->claim->key);
-    return !seen || strtoull(seen->resource_version, NULL, 10) >= step->written;
+    if (!seen) /* it was deleted, or it is new */
+        return !step->mappings || informer_resource_version(claims) >= step->written;
+    return strtoull(seen->resource_version, NULL, 10) >= step->written;
 }
 
 bool device_plan_advance(struct device_plan *plan, struct kube_client *client,
@@ -178,6 +236,9 @@ bool device_plan_advance(struct device_plan *plan, struct kube_client *client,
         cleanup_object struct kube_object *seen = informer_get(claims, plan->steps[i].claim->key);
         ready &= claim_is_ready(client, seen, pod, late, &why);
     }
+    for (size_t i = 0; i < plan->count && ready && !why; i++)
+        if (plan->steps[i].mappings)
+            write_extended_status(client, pod, &plan->steps[i], &why);
     if (!why)
         return ready;
     error_move(err, why);
@@ -190,6 +251,7 @@ void device_plan_free(struct device_plan *plan, struct cache *cache)
         if (plan->steps[i].allocation)
             strmap_remove(&cache->assumed_allocations, plan->steps[i].claim->uid);
         cJSON_Delete(plan->steps[i].allocation);
+        cJSON_Delete(plan->steps[i].mappings);
         kube_object_unref(plan->steps[i].claim);
     }
     free(plan);

@@ -10,6 +10,7 @@ struct device_plan {
     struct device_step {
         struct kube_object *claim;  /* as the decision saw it */
         cJSON *allocation;          /* NULL: it has one already */
+        cJSON *mappings;            /* not NULL: the plan creates the claim (extended.h) */
         unsigned long long written; /* resourceVersion that has the reservation; 0: none yet */
     } steps[];
 };
@@ -29,5 +30,7 @@ bool device_plan_advance(struct device_plan *plan, struct kube_client *client,
 void device_plan_free(struct device_plan *plan, struct cache *cache);
 bool device_claim_is_reserved_for(const cJSON *claim, const struct pod_info *pod);
 int device_claim_other_users(const cJSON *claim, const struct pod_info *pod);
-/* Frees the devices of the claim, unless it has changed since. */
-void device_claim_deallocate(struct kube_client *client, const struct kube_object *claim);
+/* Frees the devices of a claim that is in the pod's way, unless it has changed since. The claim for
+ * its extended resources is also deleted. */
+void device_claim_release(struct kube_client *client, const struct kube_object *claim,
+                          const struct pod_info *pod);

@@ -5,8 +5,9 @@
 #include "cel/device.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
-#include "common/api/quantity.h"
+#include "common/api/devices.h"
 #include "common/api/taints.h"
+#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "scheduler/devices/allocator.h"
 
@@ -72,10 +73,10 @@ static void drop_candidates(struct device_request *r)
         cJSON_Delete(r->candidates[--r->candidate_count].consumed);
 }
 
-void allocator_clear(struct allocator *a)
+void allocator_keep_requests(struct allocator *a, size_t count)
 {
-    for (size_t i = 0; i < a->request_count; i++) {
-        struct device_request *r = &a->requests[i];
+    while (a->request_count > count) {
+        struct device_request *r = &a->requests[--a->request_count];
         drop_candidates(r);
         while (r->selector_count)
             cel_program_free(r->selectors[--r->selector_count]);
@@ -84,6 +85,12 @@ void allocator_clear(struct allocator *a)
         free(r->selectors);
         free(r->name);
     }
+}
+
+void allocator_clear(struct allocator *a)
+{
+    allocator_keep_requests(a, 0);
+    kube_object_list_clear(&a->taint_rules);
     free(a->requests);
 }
 
@@ -113,12 +120,13 @@ static bool round_up(const cJSON *policy, struct quantity *q)
             return true;
         }
     }
-    __int128 min = quantity_of(json_path(policy, "validRange.min")).nano;
-    __int128 step = quantity_of(json_path(policy, "validRange.step")).nano;
-    if (q->nano < min)
-        q->nano = min;
+    struct quantity min = quantity_of(json_path(policy, "validRange.min"));
+    __int128 first = device_range_amount(min);
+    __int128 step = device_range_amount(quantity_of(json_path(policy, "validRange.step")));
+    if (q->nano < min.nano)
+        q->nano = min.nano;
     else if (step > 0)
-        q->nano = min + (q->nano - min + step - 1) / step * step;
+        q->nano = first + (device_range_amount(*q) - first + step - 1) / step * step;
     return !cJSON_GetArraySize(values) && (!max || q->nano <= quantity_of(max).nano);
 }
 
@@ -162,6 +170,19 @@ static bool is_selected(const struct allocator *a, const struct device_request *
     return true;
 }
 
+static bool is_tainted(const struct allocator *a, const struct device *d, const cJSON *tolerations)
+{
+    for (size_t i = 0; i < a->taint_rules.count; i++) {
+        const cJSON *rule = a->taint_rules.items[i]->json;
+        if (!taint_rule_selects(rule, d->driver, d->pool, d->name))
+            continue;
+        struct taint taint = taint_from_json(json_path(rule, "spec.taint"));
+        if (one_of(taint.effect, "NoSchedule,NoExecute") && !taint_tolerated(tolerations, &taint))
+            return true;
+    }
+    return untolerated_taint(json_get(d->json, "taints"), tolerations, false);
+}
+
 bool request_find_candidates(const struct allocator *a, struct device_request *r,
                              const struct node_info *n, struct error **err)
 {
@@ -173,8 +194,7 @@ bool request_find_candidates(const struct allocator *a, struct device_request *r
         if (!is_selected(a, r, d, &why) || !has_capacity(r, d, consumed))
             continue;
         if (!device_pool_is_complete(d) || (d->exclusive_users && !r->admin_access) ||
-            untolerated_taint(json_get(d->json, "taints"), json_get(r->json, "tolerations"),
-                              false)) {
+            is_tainted(a, d, json_get(r->json, "tolerations"))) {
             some_unusable = true;
             continue;
         }

@@ -1,6 +1,7 @@
 #include "scheduler/devices/stock.h"
 #include <string.h>
 #include "common/json/json.h"
+#include "common/api/devices.h"
 #include "common/base/mem.h"
 
 struct device_stock {
@@ -44,6 +45,8 @@ static void count_claim(struct device_stock *stock, const struct kube_object *cl
         return;
     inventory_count(&stock->inventory, allocation, sign);
     strmap_count(&stock->allocated, claim->uid, sign);
+    if (extended_claim_owner(claim->json)) /* it was assumed before it had a UID */
+        strmap_count(&stock->allocated, claim->key, sign);
 }
 
 /* The informer keeps a changed claim in its place and appends new ones, so most pairs are the same

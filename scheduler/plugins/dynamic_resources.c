@@ -10,6 +10,7 @@
 #include "common/base/timefmt.h"
 #include "common/api/volumes.h"
 #include "scheduler/devices/allocator.h"
+#include "scheduler/devices/extended.h"
 #include "scheduler/devices/plan.h"
 #include "scheduler/devices/stock.h"
 
@@ -20,6 +21,13 @@ struct device_state {
     struct allocator allocator;
     struct kube_object *in_the_way; /* one of claims, or NULL */
     struct strmap scores;           /* by node */
+    struct kube_object_list classes;
+
+    /* The claim for extended resources, as the node that was searched last needs it. */
+    struct kube_object *extended; /* or NULL */
+    cJSON *mappings;
+    struct buf extended_key; /* the resources and classes that it was made for */
+    size_t own_requests;     /* how many of the allocator's requests are of the other claims */
 };
 
 void device_state_free(struct device_state *s)
@@ -29,6 +37,10 @@ void device_state_free(struct device_state *s)
     allocator_clear(&s->allocator);
     kube_object_list_clear(&s->claims);
     strmap_clear(&s->scores, NULL);
+    kube_object_list_clear(&s->classes);
+    kube_object_unref(s->extended);
+    cJSON_Delete(s->mappings);
+    buf_free(&s->extended_key);
     free(s);
 }
 
@@ -96,18 +108,56 @@ static bool prepare_state(struct cycle *c, struct error **err)
         if (!add_claim(c, pod_claim, err))
             return false;
     }
-    cleanup_objects struct kube_object_list classes = {0};
-    informer_list(c->owners->device_classes, &classes);
+    informer_list(c->owners->device_classes, &s->classes);
     for (size_t i = 0; i < s->claims.count; i++)
         if (!allocation_of(s->claims.items[i]) &&
-            !allocator_add_claim(&s->allocator, s->claims.items[i], &classes, err))
+            !allocator_add_claim(&s->allocator, s->claims.items[i], &s->classes, err))
             return false;
-    if (s->allocator.request_count)
-        s->allocator.inventory =
-            device_stock_update(c->owners->device_stock, &c->cache->assumed_allocations);
+    s->own_requests = s->allocator.request_count;
+    if (c->owners->taint_rules)
+        informer_list(c->owners->taint_rules, &s->allocator.taint_rules);
     int64_t timeout_ms = c->profile->device_filter_timeout_ms;
     s->allocator.deadline_ms = timeout_ms ? time_monotonic_ms() + timeout_ms : INT64_MAX;
     return true;
+}
+
+/* Gives the allocator the requests for the extended resources that this node does not advertise. */
+static bool choose_extended_claim(struct cycle *c, const struct node_info *n, struct error **err)
+{
+    struct device_state *s = c->devices;
+    const struct resources *asked = &c->template->requests;
+    cleanup_buf struct buf key = {0};
+    int64_t devices = 0;
+    for (size_t i = 0; i < asked->scalar_count; i++) {
+        const char *class = extended_resource_class(c->cache, n, &asked->scalars[i]);
+        if (class) {
+            buf_printf(&key, "%zu=%s,", i, class);
+            devices = amount_add(devices, asked->scalars[i].value, 1);
+        }
+    }
+    if (devices > CLAIM_DEVICES_MAX)
+        return false;
+    if (!strcmp(buf_str(&key), buf_str(&s->extended_key)))
+        return true;
+    allocator_keep_requests(&s->allocator, s->own_requests);
+    kube_object_unref(s->extended);
+    cJSON_Delete(s->mappings);
+    buf_free(&s->extended_key);
+    s->mappings = cJSON_CreateArray();
+    s->extended = extended_claim_new(c->cache, c->pod, n, s->mappings);
+    bool ok = !s->extended || allocator_add_claim(&s->allocator, s->extended, &s->classes, err);
+    buf_adds(&s->extended_key, ok ? buf_str(&key) : "failed");
+    return ok;
+}
+
+static bool search_node(struct cycle *c, const struct node_info *n, struct error **err)
+{
+    struct allocator *a = &c->devices->allocator;
+    if (!choose_extended_claim(c, n, err))
+        return false;
+    if (a->request_count && !a->inventory)
+        a->inventory = device_stock_update(c->owners->device_stock, &c->cache->assumed_allocations);
+    return allocator_search(a, n, err);
 }
 
 /* --- the plugin --- */
@@ -115,8 +165,17 @@ static bool prepare_state(struct cycle *c, struct error **err)
 /* The state does not depend on the pods of nodes, so it is made only once. */
 static bool pre_filter(struct cycle *c)
 {
-    if (!c->template->claims_devices || c->devices || !c->owners->resource_claims)
-        return c->template->claims_devices;
+    if (c->devices || !c->owners->resource_claims)
+        return c->devices || c->template->claims_devices;
+    cleanup_object struct kube_object *left_over =
+        extended_claim_left_over(c->owners->resource_claims, c->pod);
+    if (left_over) {
+        c->rejected = "cannot schedule extended resource claim";
+        c->rejected_until = 0;
+        return false;
+    }
+    if (!c->template->claims_devices && !extended_resources_wanted(c->cache, c->template))
+        return false;
     cleanup_error struct error *why = NULL;
     c->devices = mem_alloc(sizeof *c->devices);
     if (prepare_state(c, &why))
@@ -152,7 +211,7 @@ static enum verdict filter(struct cycle *c, struct node_info *n)
         return cycle_refuse(c, VERDICT_UNRESOLVABLE, "resourceclaim not available on the node");
     }
     cleanup_error struct error *why = NULL;
-    if (!s || !allocator_search(&s->allocator, n, &why)) {
+    if (!s || !search_node(c, n, &why)) {
         reasons_add_count(c->reasons, why ? error_message(why) : "cannot allocate all claims", 1);
         return VERDICT_UNRESOLVABLE;
     }
@@ -172,7 +231,7 @@ static bool score(struct cycle *c, int64_t *scores)
 
 const struct plugin plugin_dynamic_resources = {
     .name = "DynamicResources",
-    .events = EVENT_DEVICE | EVENT_NODE_ADD | EVENT_NODE_LABEL,
+    .events = EVENT_DEVICE | EVENT_NODE_ADD | EVENT_NODE_LABEL | EVENT_NODE_ALLOCATABLE,
     .pre_filter = pre_filter,
     .filter = filter,
     .weight = 2,
@@ -187,8 +246,14 @@ struct device_plan *device_plan_new(struct cycle *c, const struct node_info *n)
     if (!s)
         return NULL;
     s->allocator.deadline_ms = INT64_MAX;
-    bool found = allocator_search(&s->allocator, n, NULL);
+    bool found = search_node(c, n, NULL);
     assert(found); /* the filter has made the same search */
+    if (s->extended) {
+        ARRAY_GROW(s->claims.items, s->claims.count);
+        s->claims.items[s->claims.count++] = kube_object_ref(s->extended);
+    }
+    if (!s->claims.count)
+        return NULL;
     struct device_plan *plan = mem_alloc(sizeof *plan + s->claims.count * sizeof *plan->steps);
     plan->deadline_ms = time_monotonic_ms() + c->profile->device_timeout_ms;
     for (; plan->count < s->claims.count; plan->count++) {
@@ -196,6 +261,7 @@ struct device_plan *device_plan_new(struct cycle *c, const struct node_info *n)
         step->claim = kube_object_ref(s->claims.items[plan->count]);
         if (allocation_of(step->claim))
             continue;
+        step->mappings = step->claim == s->extended ? json_dup(s->mappings) : NULL;
         step->allocation = allocator_result(&s->allocator, step->claim, n);
         strmap_at(&c->cache->assumed_allocations, step->claim->uid)->value = step->allocation;
     }
@@ -204,5 +270,8 @@ struct device_plan *device_plan_new(struct cycle *c, const struct node_info *n)
 
 struct kube_object *device_claim_in_the_way(const struct cycle *c)
 {
-    return c->devices ? kube_object_ref(c->devices->in_the_way) : NULL;
+    if (c->devices)
+        return kube_object_ref(c->devices->in_the_way);
+    struct informer *claims = c->owners->resource_claims;
+    return claims ? extended_claim_left_over(claims, c->pod) : NULL;
 }

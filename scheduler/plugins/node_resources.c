@@ -5,6 +5,7 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/program/features.h"
+#include "scheduler/devices/extended.h"
 #include "scheduler/framework.h"
 
 /* --- the filter --- */
@@ -53,7 +54,7 @@ static enum verdict filter(struct cycle *c, struct node_info *n)
                    all->ephemeral_storage, used->ephemeral_storage, &v);
     for (size_t i = 0; i < asked->scalar_count; i++) {
         const struct scalar *s = &asked->scalars[i];
-        if (c->insufficient[i])
+        if (c->insufficient[i] && !(c->devices && extended_resource_class(c->cache, n, s)))
             check_resource(c, c->insufficient[i], s->value, resources_scalar(all, s->name),
                            resources_scalar(used, s->name), &v);
     }

@@ -38,7 +38,8 @@ static void rename_endpoints(const cJSON *renamed, cJSON *value)
 
 static void restart_pod(struct adaptation *adaptation, cJSON *pod)
 {
-    static const char *const kept[] = {"qosClass", "conditions", "resourceClaimStatuses", NULL};
+    static const char *const kept[] = {"qosClass", "conditions", "resourceClaimStatuses",
+                                       "extendedResourceClaimStatus", NULL};
     if (pod_is_terminal(pod) || !json_str(pod, "spec.nodeName"))
         return;
     if (condition_is(pod, "Ready", "True"))

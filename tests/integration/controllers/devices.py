@@ -1,84 +1,8 @@
 """devices.py API PKI. Each case has a driver and a DeviceClass of its own name."""
-import sys
-from api_checks import Api, check_becomes, check_equal, eventually, finish, named
-
-api = Api(*sys.argv[1:3])
-GROUP = "/apis/resource.k8s.io/v1"
-CLAIMS = f"{GROUP}/namespaces/default/resourceclaims"
-PODS = "/api/v1/namespaces/default/pods"
-FULL = "cannot allocate all claims"
-
-
-def selecting(expression):
-    return [{"cel": {"expression": expression}}]
-
-
-def device(name, numa=0, **more):
-    return {"name": name, "attributes": {"numa": {"int": numa}}, **more}
-
-
-def offer(driver, node, devices, slices=1, generation=1, **spec):
-    config = [{"opaque": {"driver": driver, "parameters": {"from": "class"}}}]
-    api.ask("POST", f"{GROUP}/deviceclasses", named(driver, spec={"selectors": selecting(f"device.driver == '{driver}'"), "config": config}))
-    pool = {"name": node or "network", "generation": generation, "resourceSliceCount": slices}
-    spec = {"driver": driver, "nodeName": node, "pool": pool, "devices": devices, **spec}
-    api.must("POST", f"{GROUP}/resourceslices", {"metadata": {"generateName": "s-"}, "spec": spec})
-
-
-def exactly(driver, name="r", **more):
-    return {"name": name, "exactly": {"deviceClassName": driver, **more}}
-
-
-def claim(name, *requests, **more):
-    return api.ask("POST", CLAIMS, named(name, spec={"devices": {"requests": requests, **more}}))
-
-
-def pod(name, source=None, node=None):
-    api.must("POST", PODS, named(name, spec={"containers": [{"name": "c", "image": "x"}], "nodeSelector": node and {"name": node},
-                                             "resourceClaims": [{"name": "c", **(source or {"resourceClaimName": name})}]}))
-
-
-def claiming_pod(name, *requests, **more):
-    claim(name, *requests, **more)
-    pod(name)
-    return name
-
-
-def status(name):
-    return api.must("GET", f"{CLAIMS}/{name}").get("status", {})
-
-
-def devices_of(name):
-    return [r["device"] for r in status(name).get("allocation", {}).get("devices", {}).get("results", [])]
-
-
-def node_of(name):
-    return api.must("GET", f"{PODS}/{name}")["spec"].get("nodeName")
-
-
-def gets(what, name, node, *devices):
-    check_becomes(what, (node, list(devices)), lambda: (node_of(name), devices_of(name)))
-
-
-def waits(what, name, why=FULL):
-    def told():
-        conditions = str(api.must("GET", f"{PODS}/{name}")["status"].get("conditions"))
-        return why if why in conditions else conditions
-    check_becomes(what, why, told)
-
-
-def end(name):
-    api.must("DELETE", f"{PODS}/{name}?gracePeriodSeconds=0")
-
-
-def refusal(answer):
-    return "; ".join(c["message"] for c in answer.body.get("details", {}).get("causes", []))
-
-
-for n in ("n1", "n2"):
-    room = {"cpu": "8", "memory": "8Gi", "pods": "110"}
-    api.must("POST", "/api/v1/nodes", named(n, {"name": n}, status={"capacity": room, "allocatable": room}))
-eventually(lambda: api.ask("GET", "/api/v1/namespaces/default").status == 200)
+import importlib
+from api_checks import check_becomes, check_equal, finish, named
+from objects import (CLAIMS, GROUP, PODS, api, claim, claiming_pod, device, devices_of, end, exactly, gets, node_of, offer, pod, refusal, selecting,
+                     status, waits)
 
 # --- what is refused ---
 for what, expression, words in (("a broken selector", "device.color == 1", "undefined field 'color'"), ("one that is no test", "1", "must evaluate to bool"),
@@ -151,12 +75,18 @@ offer("link", "n2", [device("l", allowMultipleAllocations=True, capacity={"rate"
 for n in ("share-1", "share-2"):
     gets("a shareable device is shared", claiming_pod(n, exactly("link", capacity={"requests": {"rate": "3"}})), "n2", "l")
 waits("until its capacity, in whole steps, is consumed", claiming_pod("share-3", exactly("link")))
+policy = {"default": "250m", "validRange": {"min": "250m", "step": "250m"}}
+offer("core", "n2", [device("c", allowMultipleAllocations=True, capacity={"time": {"value": "1", "requestPolicy": policy}})])
+gets("a range may have fractions", claiming_pod("fraction", exactly("core", capacity={"requests": {"time": "300m"}})), "n2", "c")
+check_equal("to which a request is rounded", {"time": "500m"}, status("fraction")["allocation"]["devices"]["results"][0]["consumedCapacity"])
 
 # --- devices that are not on the node ---
 on_n2 = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "name", "operator": "In", "values": ["n2"]}]}]}
 offer("fabric", None, [device("f", bindingConditions=["Attached"], bindingFailureConditions=["Broken"])], nodeSelector=on_n2)
 gets("a pod is not bound before its device is ready", claiming_pod("far", exactly("fabric")), None, "f")
 check_equal("the allocation says which nodes reach it", on_n2, status("far")["allocation"]["nodeSelector"])
+check_equal("slices are selected by their pool", ["fabric"],
+            [s["spec"]["driver"] for s in api.must("GET", f"{GROUP}/resourceslices?fieldSelector=spec.pool.name=network")["items"]])
 attached = {"type": "Attached", "status": "True", "reason": "Done", "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z"}
 api.must("PATCH", f"{CLAIMS}/far/status", {"status": {"devices": [{"driver": "fabric", "pool": "network", "device": "f", "conditions": [attached]}]}})
 gets("and is bound then", "far", "n2", "f")
@@ -164,4 +94,7 @@ claim("moved", exactly("nic"))
 api.must("PATCH", f"{CLAIMS}/moved/status", {"status": {"allocation": {"nodeSelector": on_n2}}})
 pod("moved", node="n1")
 gets("an unused allocation on the wrong node is made anew", "moved", "n1", "g")
+
+for part in ("taint_rules", "extended_resources", "status_authorization", "beta_versions"):
+    importlib.import_module(part)
 finish()
