@@ -30,6 +30,7 @@ struct kubelet {
     char *resolv_conf; /* file with what pods inherit, read for each; NULL: translate has it */
     struct volume_node volumes;
     struct dra_claims *claims;
+    struct dra_drivers *dra_drivers;
     struct device_plugins *device_plugins; /* these two may be NULL */
     struct allocations *allocations;
     struct pool *pulls; /* limits how many images are pulled at once; NULL: no limit */

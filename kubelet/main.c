@@ -37,6 +37,7 @@
 #include "kubelet/metrics.h"
 #include "kubelet/node/address.h"
 #include "kubelet/node/node.h"
+#include "kubelet/pod/device_health.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/static.h"
 #include "kubelet/pod/user_namespace.h"
@@ -358,8 +359,9 @@ static void wake_node_agent(void *kubelet)
     node_agent_report(__atomic_load_n(&k->agent, __ATOMIC_ACQUIRE));
 }
 
-static void dra_driver_registered(void *kubelet)
+static void dra_drivers_changed(void *kubelet)
 {
+    device_health_changed(kubelet);
     pods_retry_all(kubelet);
 }
 
@@ -684,10 +686,10 @@ static bool run_kubelet(struct error **err)
     if (!node_resolver_start(flags.resolver_dir, k.resolv_conf, k.translate.cluster_dns, err))
         return false;
     k.volumes = (struct volume_node){k.root_dir, &k.api, k.objects, local_volumes_changed, &k, &k.cri, NULL, false};
-    struct dra_drivers *dra_drivers = dra_drivers_new(&k.api, k.node_name, dra_driver_registered, &k);
-    k.claims = dra_claims_new(k.root_dir, &k.api, dra_drivers);
+    k.dra_drivers = dra_drivers_new(&k.api, k.node_name, dra_drivers_changed, &k);
+    k.claims = dra_claims_new(k.root_dir, &k.api, k.dra_drivers);
     k.volumes.csi = csi_new(
-        &(struct csi_options){k.root_dir, k.node_name, &k.api, k.objects, local_volumes_changed, &k, dra_drivers});
+        &(struct csi_options){k.root_dir, k.node_name, &k.api, k.objects, local_volumes_changed, &k, k.dra_drivers});
     struct rpc_client *runtime = rpc_client_new(flags.runtime);
     k.cri = cri_over_rpc(runtime);
 

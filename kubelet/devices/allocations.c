@@ -148,8 +148,13 @@ static int exclusive_cpu_count(const struct allocations *all, const cJSON *pod,
     return !exclusive ? 0 : milli / 1000 > CPU_SETSIZE ? CPU_SETSIZE + 1 : (int)(milli / 1000);
 }
 
-static int64_t device_count(const struct allocations *all, const cJSON *limit)
+static int64_t device_count(const struct allocations *all, const cJSON *pod, const cJSON *limit)
 {
+    const cJSON *mapping; /* a DRA driver may have taken a plugin's resource over */
+    cJSON_ArrayForEach (mapping,
+                        json_path(pod, "status.extendedResourceClaimStatus.requestMappings"))
+        if (!strcmp(json_str_or(mapping, "resourceName", ""), limit->string))
+            return 0;
     return strchr(limit->string, '/') && device_plugins_own(all->options.plugins, limit->string)
                ? quantity_text_value(cJSON_GetStringValue(limit))
                : 0;
@@ -241,7 +246,7 @@ static bool grant_container(const struct allocations *all, struct supply *s, con
         json_map_set(grants, "cpu", grant);
     const cJSON *limit;
     cJSON_ArrayForEach (limit, json_path(c->spec, "resources.limits")) {
-        int64_t count = device_count(all, limit);
+        int64_t count = device_count(all, pod, limit);
         if (count <= 0)
             continue;
         if (!(grant = grant_devices(all, s, limit->string, count, is_init, err)))
@@ -285,7 +290,7 @@ static bool needs_allocation(const struct allocations *all, const cJSON *pod,
         if (exclusive_cpu_count(all, pod, spec))
             return true;
         cJSON_ArrayForEach (limit, json_path(spec, "resources.limits"))
-            if (device_count(all, limit) > 0)
+            if (device_count(all, pod, limit) > 0)
                 return true;
     }
     return false;

@@ -249,6 +249,17 @@ cJSON *device_plugins_healthy(struct device_plugins *all)
     return healthy;
 }
 
+const char *device_plugins_health(struct device_plugins *all, const char *resource, const char *id)
+{
+    pthread_mutex_lock(&all->lock);
+    const struct resource *r = find(all, resource);
+    const char *health = !r || !r->endpoint             ? "Unknown"
+                         : json_has_str(r->healthy, id) ? "Healthy"
+                                                        : "Unhealthy";
+    pthread_mutex_unlock(&all->lock);
+    return health;
+}
+
 /* The API keeps quantities in their canonical form, 1k for 1000, and the two are compared. */
 static void set_count(cJSON *status, const char *list, const char *resource, size_t count)
 {

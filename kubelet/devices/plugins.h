@@ -16,6 +16,8 @@ bool device_plugins_start(struct device_plugins *all, struct error **err);
 bool device_plugins_own(struct device_plugins *all, const char *resource);
 /* {resource: IDs of its healthy devices}; the caller's. */
 cJSON *device_plugins_healthy(struct device_plugins *all);
+/* "Healthy" or "Unhealthy"; "Unknown" while the device's plugin is not connected. */
+const char *device_plugins_health(struct device_plugins *all, const char *resource, const char *id);
 /* Adds the resources to the capacity and allocatable of a NodeStatus. */
 void device_plugins_report(struct device_plugins *all, cJSON *status);
 

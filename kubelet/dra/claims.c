@@ -1,8 +1,8 @@
 /* That a pod uses a claim is written to pods/<pod uid>/claims/<claim uid> before any driver is
  * asked, so that it is unprepared whatever happens to the kubelet; the claim's last such record
- * unprepares it. What drivers answer is kept in memory only: after a restart, which may have been
- * the machine's, they are asked again before a container starts. One thread at a time works on a
- * claim. */
+ * unprepares it. What drivers answer is saved only for reports: after a restart, which may have
+ * been the machine's, they are asked again before a container starts. One thread at a time works on
+ * a claim. */
 #include "kubelet/dra/claims.h"
 #include <dirent.h>
 #include <errno.h>
@@ -15,6 +15,10 @@
 #include "common/base/names.h"
 #include "common/api/volumes.h"
 
+#define EXTENDED_STATUS "status.extendedResourceClaimStatus"
+#define EXTENDED_KEY    "" /* the claim for extended resources has no name in the pod's spec */
+#define ANSWERS_FILE    "prepared.json"
+
 struct dra_claims {
     const char *root_dir;
     const struct kubelet_api *api;
@@ -22,7 +26,7 @@ struct dra_claims {
     pthread_mutex_t lock; /* guards the following */
     pthread_cond_t released;
     cJSON *busy;     /* by the uid of the claim */
-    cJSON *prepared; /* by the uid of the pod, then the name in its spec: the devices */
+    cJSON *prepared; /* by the uid of the pod, then the name in its spec: {claim, devices} */
 };
 
 struct dra_claims *dra_claims_new(const char *root_dir, const struct kubelet_api *api,
@@ -82,11 +86,11 @@ static cJSON *read_record(const struct dra_claims *all, const char *pod_uid, con
     return buf_read_file(&text, path, NULL) ? json_parse(buf_str(&text), text.len, NULL) : NULL;
 }
 
-static bool write_record(const struct dra_claims *all, const char *pod_uid, const cJSON *record,
-                         struct error **err)
+static bool write_record(const struct dra_claims *all, const char *pod_uid, const char *name,
+                         const cJSON *record, struct error **err)
 {
     cleanup_free char *dir = record_path(all, pod_uid, ""), *text = json_text(record);
-    cleanup_free char *path = record_path(all, pod_uid, json_str_or(record, "uid", ""));
+    cleanup_free char *path = record_path(all, pod_uid, name);
     return make_directories(dir, 0750, err) &&
            buf_write_file_atomic(path, text, strlen(text), 0640, err);
 }
@@ -119,8 +123,9 @@ static const cJSON *find_item(const cJSON *list, const char *key, const char *va
     return NULL;
 }
 
-/* The claim behind one of spec.resourceClaims, if the pod may use it. *claim is the caller's in any
- * case; it stays NULL when the pod's status says that none is needed. */
+/* The claim behind one of spec.resourceClaims or the extended resources, if the pod may use it.
+ * *claim is the caller's in any case; it stays NULL when the pod's status says that none is needed.
+ */
 static bool fetch_claim(const struct dra_claims *all, const cJSON *pod, const cJSON *pod_claim,
                         cJSON **claim, struct error **err)
 {
@@ -141,7 +146,8 @@ static bool fetch_claim(const struct dra_claims *all, const cJSON *pod, const cJ
         error_wrap(err, "fetch ResourceClaim %s", name);
     else if (name_dns_label(json_str_or(*claim, "metadata.uid", "")))
         error_setf(err, "ResourceClaim %s has no usable uid", name);
-    else if (named != pod_claim && !claim_is_of_pod(*claim, pod))
+    else if ((named != pod_claim || named == json_path(pod, EXTENDED_STATUS)) &&
+             !claim_is_of_pod(*claim, pod))
         error_setf(err, "ResourceClaim %s was not created for the pod (pod is not owner)", name);
     else if (!json_path(*claim, "status.allocation") ||
              !find_item(json_path(*claim, "status.reservedFor"), "uid", uid))
@@ -168,14 +174,14 @@ static bool prepare_claim(const struct dra_claims *all, const char *pod_uid, con
     bool ok = true;
     cJSON_ArrayForEach (d, drivers)
         ok = ok && dra_driver_is_registered(all->drivers, d->string, err);
-    ok = ok && write_record(all, pod_uid, record, err);
+    ok = ok && write_record(all, pod_uid, json_str_or(record, "uid", ""), record, err);
     cJSON_ArrayForEach (d, drivers)
         ok = ok && dra_driver_prepare(all->drivers, d->string, record, devices, err);
     return ok;
 }
 
 static bool prepare_pod_claim(struct dra_claims *all, const cJSON *pod, const cJSON *pod_claim,
-                              cJSON *devices, struct error **err)
+                              cJSON *by_claim, struct error **err)
 {
     cleanup_json cJSON *claim = NULL;
     bool ok = fetch_claim(all, pod, pod_claim, &claim, err);
@@ -183,6 +189,9 @@ static bool prepare_pod_claim(struct dra_claims *all, const cJSON *pod, const cJ
         return ok;
     cleanup_json cJSON *record = record_of(claim);
     const char *uid = json_str_or(record, "uid", "");
+    cJSON *entry = cJSON_AddObjectToObject(by_claim, json_str_or(pod_claim, "name", EXTENDED_KEY));
+    cJSON *devices = json_ensure_array(entry, "devices");
+    json_set_str(entry, "claim", json_str(record, "name"));
     lock_claim(all, uid);
     ok = prepare_claim(all, json_str_or(pod, "metadata.uid", ""), record, devices, err);
     unlock_claim(all, uid);
@@ -199,13 +208,13 @@ static cJSON *prepared_devices(struct dra_claims *all, const cJSON *pod, struct 
     if (by_claim)
         return by_claim;
     by_claim = cJSON_CreateObject();
-    const cJSON *pod_claim;
-    cJSON_ArrayForEach (pod_claim, json_path(pod, "spec.resourceClaims")) {
-        cJSON *devices = cJSON_AddArrayToObject(by_claim, json_str_or(pod_claim, "name", ""));
-        if (!prepare_pod_claim(all, pod, pod_claim, devices, err)) {
-            cJSON_Delete(by_claim);
-            return NULL;
-        }
+    const cJSON *pod_claim, *extended = json_path(pod, EXTENDED_STATUS);
+    bool ok = !extended || prepare_pod_claim(all, pod, extended, by_claim, err);
+    cJSON_ArrayForEach (pod_claim, json_path(pod, "spec.resourceClaims"))
+        ok = ok && prepare_pod_claim(all, pod, pod_claim, by_claim, err);
+    if (!ok || !write_record(all, uid, ANSWERS_FILE, by_claim, err)) {
+        cJSON_Delete(by_claim);
+        return NULL;
     }
     pthread_mutex_lock(&all->lock);
     json_map_set(all->prepared, uid, json_dup(by_claim));
@@ -214,31 +223,60 @@ static cJSON *prepared_devices(struct dra_claims *all, const cJSON *pod, struct 
 }
 
 /* request: "" for all. A device that names no requests is for all. */
-static void add_cdi_devices(const cJSON *devices, const char *request, cJSON *out)
+static void add_use(cJSON *uses, const cJSON *by_claim, const char *name, const char *request)
 {
-    const cJSON *d, *id;
-    cJSON_ArrayForEach (d, devices) {
-        const cJSON *requests = json_get(d, "requests");
-        if (*request && requests && !json_has_str(requests, request))
-            continue;
-        cJSON_ArrayForEach (id, json_get(d, "cdi")) {
-            if (!json_has_str(out, id->valuestring))
-                cJSON_AddItemToArray(out, json_dup(id));
-        }
+    const cJSON *entry = json_get(by_claim, name ? name : EXTENDED_KEY), *device;
+    if (!entry)
+        return;
+    cJSON *use = cJSON_CreateObject();
+    json_set_str(use, "name", name);
+    json_set_str(use, "request", request);
+    json_set_str(use, "claim", json_str(entry, "claim"));
+    cJSON_ArrayForEach (device, json_get(entry, "devices")) {
+        const cJSON *requests = json_get(device, "requests");
+        if (!*request || !requests || json_has_str(requests, request))
+            cJSON_AddItemToArray(json_ensure_array(use, "devices"), json_dup(device));
     }
+    cJSON_AddItemToArray(uses, use);
+}
+
+static cJSON *uses_of_container(const cJSON *by_claim, const cJSON *pod, const cJSON *container)
+{
+    cJSON *uses = cJSON_CreateArray();
+    const cJSON *item;
+    cJSON_ArrayForEach (item, json_path(container, "resources.claims"))
+        add_use(uses, by_claim, json_str_or(item, "name", ""), json_str_or(item, "request", ""));
+    cJSON_ArrayForEach (item, json_path(pod, EXTENDED_STATUS ".requestMappings"))
+        if (json_equal(json_get(item, "containerName"), json_get(container, "name")))
+            add_use(uses, by_claim, NULL, json_str_or(item, "requestName", ""));
+    return uses;
+}
+
+static bool has_claims(const cJSON *pod)
+{
+    return json_path(pod, "spec.resourceClaims") || json_path(pod, EXTENDED_STATUS);
+}
+
+cJSON *dra_container_devices(struct dra_claims *all, const cJSON *pod, const cJSON *container)
+{
+    const char *uid = json_str_or(pod, "metadata.uid", "");
+    cleanup_json cJSON *by_claim = has_claims(pod) ? read_record(all, uid, ANSWERS_FILE) : NULL;
+    return uses_of_container(by_claim, pod, container);
 }
 
 bool dra_prepare_container(struct dra_claims *all, const cJSON *pod, const cJSON *container,
                            cJSON *cdi_devices, struct error **err)
 {
-    if (!json_path(pod, "spec.resourceClaims"))
+    if (!has_claims(pod))
         return true;
     cleanup_json cJSON *by_claim = prepared_devices(all, pod, err);
-    const cJSON *used;
-    cJSON_ArrayForEach (used, json_path(container, "resources.claims")) {
-        add_cdi_devices(json_get(by_claim, json_str_or(used, "name", "")),
-                        json_str_or(used, "request", ""), cdi_devices);
-    }
+    cleanup_json cJSON *uses = container ? uses_of_container(by_claim, pod, container) : NULL;
+    const cJSON *use, *device, *id;
+    cJSON_ArrayForEach (use, uses)
+        cJSON_ArrayForEach (device, json_get(use, "devices"))
+            cJSON_ArrayForEach (id, json_get(device, "cdi"))
+                if (!json_has_str(cdi_devices, id->valuestring))
+                    json_append_str(cdi_devices, id->valuestring);
     return by_claim != NULL;
 }
 
@@ -278,6 +316,7 @@ bool dra_unprepare_pod(struct dra_claims *all, const char *pod_uid, struct error
     DIR *dir = opendir(path);
     if (!dir)
         return true;
+    unlinkat(dirfd(dir), ANSWERS_FILE, 0);
     bool ok = true;
     for (const struct dirent *e; ok && (e = readdir(dir));) {
         if (strchr(e->d_name, '.')) /* also what a write that was cut off has left */

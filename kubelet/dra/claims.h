@@ -14,5 +14,9 @@ bool dra_prepare_pod(struct dra_claims *all, const cJSON *pod, struct error **er
 /* The same, and appends the names of a container's CDI devices to an array. */
 bool dra_prepare_container(struct dra_claims *all, const cJSON *pod, const cJSON *container,
                            cJSON *cdi_devices, struct error **err);
+/* The devices that were last prepared for a container, without asking a driver. A new array of
+ * {name, request, claim, devices}: one for each of its resources.claims, and one without a name for
+ * each request of its extended resources. `claim` is the ResourceClaim's name. */
+cJSON *dra_container_devices(struct dra_claims *all, const cJSON *pod, const cJSON *container);
 /* When nothing of the pod runs any more, before its directory goes. all may be NULL. */
 bool dra_unprepare_pod(struct dra_claims *all, const char *pod_uid, struct error **err);

@@ -15,8 +15,10 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/names.h"
+#include "common/program/features.h"
 #include "cri-client/rpc_message.h"
 #include "kubelet/dra/dra.pb-c.h"
+#include "kubelet/dra/health.h"
 
 enum { CALL_TIMEOUT_MS = 45000, WIPE_DELAY_MS = 30000 };
 
@@ -24,7 +26,8 @@ struct registration {
     struct registration *next;
     char *driver, *socket, *endpoint;
     const char *service;
-    _Atomic bool gone;       /* its socket was removed or replaced: it will not come back */
+    struct health_watch *health; /* or NULL */
+    _Atomic bool gone;           /* its socket was removed or replaced: it will not come back */
     _Atomic int64_t down_ms; /* since when it is gone or does not answer, monotonic; 0: it is up */
     bool expired;            /* it has been down for WIPE_DELAY_MS, and that was acted on */
 };
@@ -32,7 +35,7 @@ struct registration {
 struct dra_drivers {
     const struct kubelet_api *api;
     const char *node_name;
-    void (*on_registered)(void *userdata);
+    void (*changed)(void *userdata);
     void *userdata;
     pthread_mutex_t lock; /* the registering thread alone changes the list, and reads it without */
     struct registration *newest;
@@ -40,11 +43,11 @@ struct dra_drivers {
 };
 
 struct dra_drivers *dra_drivers_new(const struct kubelet_api *api, const char *node_name,
-                                    void (*on_registered)(void *userdata), void *userdata)
+                                    void (*changed)(void *userdata), void *userdata)
 {
     struct dra_drivers *all = mem_alloc(sizeof *all);
     *all = (struct dra_drivers){
-        .api = api, .node_name = node_name, .on_registered = on_registered, .userdata = userdata};
+        .api = api, .node_name = node_name, .changed = changed, .userdata = userdata};
     pthread_mutex_init(&all->lock, NULL);
     return all;
 }
@@ -64,9 +67,10 @@ bool dra_drivers_have_socket(struct dra_drivers *all, const char *socket)
     return find_socket(all, socket) != NULL;
 }
 
-static const char *choose_service(const Pluginregistration__PluginInfo *info)
+static const char *choose_service(const Pluginregistration__PluginInfo *info, const char *preferred,
+                                  const char *older)
 {
-    static const char *const services[] = {"v1.DRAPlugin", "v1beta1.DRAPlugin"};
+    const char *const services[] = {preferred, older};
     for (size_t s = 0; s < ARRAY_LEN(services); s++)
         for (size_t i = 0; i < info->n_supported_versions; i++)
             if (!strcmp(info->supported_versions[i], services[s]))
@@ -77,7 +81,7 @@ static const char *choose_service(const Pluginregistration__PluginInfo *info)
 bool dra_drivers_register(struct dra_drivers *all, const Pluginregistration__PluginInfo *info,
                           const char *socket, struct error **err)
 {
-    const char *service = choose_service(info),
+    const char *service = choose_service(info, "v1.DRAPlugin", "v1beta1.DRAPlugin"),
                *endpoint = *info->endpoint ? info->endpoint : socket;
     if (!service || name_caseless_dns_subdomain(info->name) || *endpoint != '/') {
         error_setf(err, "no supported service, name or endpoint of DRA driver \"%s\"", info->name);
@@ -89,13 +93,16 @@ bool dra_drivers_register(struct dra_drivers *all, const Pluginregistration__Plu
                                .socket = mem_strdup(socket),
                                .endpoint = mem_strdup(endpoint),
                                .service = service};
+    const char *health = choose_service(info, "v1.DRAResourceHealth", "v1alpha1.DRAResourceHealth");
+    if (health && feature_enabled(FEATURE_ResourceHealthStatus))
+        r->health = health_watch_new(r->endpoint, health, all->changed, all->userdata);
     pthread_mutex_lock(&all->lock);
     all->newest = r;
     pthread_mutex_unlock(&all->lock);
     if (replaced)
         replaced->gone = true;
     log_info("Registered a DRA driver", "driver", r->driver, "service", service);
-    all->on_registered(all->userdata);
+    all->changed(all->userdata);
     return true;
 }
 
@@ -118,13 +125,14 @@ static void probe(struct dra_drivers *all, struct registration *r, int64_t now_m
     if (!r->gone && access(r->socket, F_OK) != 0)
         r->gone = true;
     bool down = r->gone || refuses_connections(r->endpoint);
+    health_watch_poll(r->health, !down, now_ms);
     if (down && !r->down_ms) {
         log_info("A DRA driver's endpoint is down", "driver", r->driver, "endpoint", r->endpoint);
         r->down_ms = now_ms;
     } else if (!down && r->down_ms) {
         r->down_ms = 0;
         r->expired = false;
-        all->on_registered(all->userdata);
+        all->changed(all->userdata);
     }
 }
 
@@ -178,12 +186,29 @@ bool dra_drivers_expire(struct dra_drivers *all, int64_t now_ms)
         pthread_mutex_lock(&all->lock);
         *link = r->next;
         pthread_mutex_unlock(&all->lock);
+        health_watch_free(r->health);
         free(r->driver);
         free(r->socket);
         free(r->endpoint);
         free(r);
     }
     return !all->swept || all->newest;
+}
+
+cJSON *dra_device_health(struct dra_drivers *all, const cJSON *device)
+{
+    cJSON *health = NULL;
+    pthread_mutex_lock(&all->lock);
+    for (const struct registration *r = all->newest; r && !health; r = r->next)
+        if (!strcmp(r->driver, json_str_or(device, "driver", "")))
+            health = health_watch_get(r->health, json_str_or(device, "pool", ""),
+                                      json_str_or(device, "device", ""));
+    pthread_mutex_unlock(&all->lock);
+    if (!health) {
+        health = cJSON_CreateObject();
+        json_set_str(health, "health", "Unknown");
+    }
+    return health;
 }
 
 /* --- calls --- */
@@ -249,9 +274,13 @@ static bool check_result(const char *method, const cJSON *claim, const char *uid
     return !*failure;
 }
 
-static cJSON *device_json(const Dra__Device *d)
+static cJSON *device_json(const char *driver, const Dra__Device *d)
 {
     cJSON *device = cJSON_CreateObject();
+    json_set_str(device, "driver", driver);
+    json_set_str(device, "pool", d->pool_name);
+    json_set_str(device, "device", d->device_name);
+    json_set_str(device, "shareID", *d->share_id ? d->share_id : NULL);
     for (size_t i = 0; i < d->n_request_names; i++) { /* containers know no "request/subrequest" */
         cleanup_free char *name =
             mem_strndup(d->request_names[i], strcspn(d->request_names[i], "/"));
@@ -276,7 +305,7 @@ bool dra_driver_prepare(struct dra_drivers *all, const char *driver, const cJSON
     if (!check_result(method, claim, uid, result ? result->error : "", err))
         return false;
     for (size_t i = 0; result && i < result->n_devices; i++)
-        cJSON_AddItemToArray(devices, device_json(result->devices[i]));
+        cJSON_AddItemToArray(devices, device_json(driver, result->devices[i]));
     return true;
 }
 

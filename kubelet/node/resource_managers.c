@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "common/linux/id_map.h"
 #include "kubelet/devices/allocations.h"
+#include "kubelet/pod/device_health.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/shared_cpus.h"
 
@@ -65,6 +66,7 @@ static void on_devices_changed(void *kubelet)
     struct node_agent *agent = __atomic_load_n(&k->agent, __ATOMIC_ACQUIRE);
     if (agent)
         node_agent_report(agent);
+    device_health_changed(k);
     pods_retry_all(k);
 }
 

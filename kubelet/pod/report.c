@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/pod/status_patch.h"
+#include "kubelet/pod/device_health.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/restart_all.h"
 #include "kubelet/pod/static.h"
@@ -177,6 +178,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
             status_keep_end(p->is_static ? NULL : api_status, fresh); /* somebody else may have ended it */
             resize_status(p, fresh, in.now);
             restart_all_condition(p, o->json, fresh);
+            device_health_status(p, o->json, in.old_status, fresh);
             cJSON_Delete(p->status);
             p->status = fresh;
         }

@@ -1,11 +1,17 @@
+/* The PodResources API, from which monitoring agents learn what each container has been given:
+ * devices of device plugins, devices of ResourceClaims, and exclusive CPUs. Each response is built
+ * in an arena from the kubelet's records. */
 #include "kubelet/server/pod_resources.h"
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/strmap.h"
+#include "common/program/features.h"
 #include "cri-client/rpc_message.h"
 #include "kubelet/cri/rpc_server.h"
 #include "kubelet/devices/allocations.h"
 #include "kubelet/devices/devices.pb-c.h"
+#include "kubelet/dra/claims.h"
 #include "kubelet/pod/pod.h"
 
 #define SERVICE "/v1.PodResourcesLister/"
@@ -61,6 +67,48 @@ static Devices__ContainerResources *describe_container(struct arena *a, const ch
     return out;
 }
 
+static Devices__ClaimedDevice *describe_claimed_device(struct arena *a, const cJSON *device)
+{
+    Devices__ClaimedDevice *out = new_message(a, &devices__claimed_device__descriptor);
+    out->driver = arena_strdup(a, json_str_or(device, "driver", ""));
+    out->pool = arena_strdup(a, json_str_or(device, "pool", ""));
+    out->device = arena_strdup(a, json_str_or(device, "device", ""));
+    out->share_id = arena_strdup(a, json_str_or(device, "shareID", ""));
+    const cJSON *ids = json_get(device, "cdi"), *id;
+    out->cdi_devices = new_list(a, (size_t)cJSON_GetArraySize(ids));
+    cJSON_ArrayForEach (id, ids) {
+        Devices__CdiDevice *cdi = new_message(a, &devices__cdi_device__descriptor);
+        cdi->name = arena_strdup(a, cJSON_IsString(id) ? id->valuestring : "");
+        out->cdi_devices[out->n_cdi_devices++] = cdi;
+    }
+    return out;
+}
+
+/* A container may use several requests of one claim, which is listed once. */
+static void describe_claims(struct arena *a, const char *ns, const cJSON *uses,
+                            Devices__ContainerResources *out)
+{
+    const cJSON *use, *device;
+    size_t device_count = 0;
+    cJSON_ArrayForEach (use, uses)
+        device_count += (size_t)cJSON_GetArraySize(json_get(use, "devices"));
+    cleanup_strmap struct strmap by_name = {0};
+    out->claims = new_list(a, (size_t)cJSON_GetArraySize(uses));
+    cJSON_ArrayForEach (use, uses) {
+        struct strmap_entry *known = strmap_at(&by_name, json_str_or(use, "claim", ""));
+        Devices__Claim *claim = known->value;
+        if (!claim) {
+            claim = known->value = new_message(a, &devices__claim__descriptor);
+            claim->name = arena_strdup(a, known->key);
+            claim->ns = arena_strdup(a, ns);
+            claim->devices = new_list(a, device_count);
+            out->claims[out->n_claims++] = claim;
+        }
+        cJSON_ArrayForEach (device, json_get(use, "devices"))
+            claim->devices[claim->n_devices++] = describe_claimed_device(a, device);
+    }
+}
+
 /* NULL for a pod that has ended. Init containers other than sidecars are left out. */
 static Devices__PodResources *describe_pod(struct arena *a, struct pod *p)
 {
@@ -77,10 +125,16 @@ static Devices__PodResources *describe_pod(struct arena *a, struct pod *p)
     out->name = arena_strdup(a, o->name);
     out->ns = arena_strdup(a, o->ns);
     out->containers = new_list(a, all.count);
-    for (const struct pod_container *c = all.items; c < all.items + all.count; c++)
-        if (c->kind == CONTAINER_MAIN || c->kind == CONTAINER_SIDECAR)
-            out->containers[out->n_containers++] =
-                describe_container(a, c->name, json_get(record, c->name));
+    for (const struct pod_container *c = all.items; c < all.items + all.count; c++) {
+        if (c->kind != CONTAINER_MAIN && c->kind != CONTAINER_SIDECAR)
+            continue;
+        Devices__ContainerResources *one =
+            describe_container(a, c->name, json_get(record, c->name));
+        cleanup_json cJSON *uses = dra_container_devices(p->kubelet->claims, o->json, c->spec);
+        if (feature_enabled(FEATURE_KubeletPodResourcesDynamicResources))
+            describe_claims(a, o->ns, uses, one);
+        out->containers[out->n_containers++] = one;
+    }
     return out;
 }
 

@@ -10,7 +10,7 @@ protoc --proto_path=. --python_out="$WORK" kubelet/devices/devices.proto
 on worker-1 mkdir -p $DATA/conf.d
 plugin() { on worker-1 env PYTHONPATH="$WORK" /usr/bin/python3 -B "$PWD/tests/e2e/devices/plugin.py" "$@"; }
 start_plugin() { plugin serve $DATA >>"$WORK/plugin.log" 2>&1 </dev/null & }
-stop_plugin() { on worker-1 pkill -f "devices/plugin.py serve $DATA"; }
+stop_plugin() { on worker-1 kill "$(on worker-1 cat $DATA/pid)"; }
 clean_up() {
     k delete ns "$NS" --wait=false
     stop_plugin
@@ -36,6 +36,9 @@ YAML
 ready() { kn wait "pod/$1" --for=condition=Ready --timeout=20s; }
 widgets() { k get node worker-1 -o jsonpath='{.status.allocatable.example\.com/widget} of {.status.capacity.example\.com/widget}'; }
 widgets_of() { kn exec "$1" -c app -- env | sed -n 's/^WIDGETS=//p'; }
+health_is() { # WHAT POD HEALTH
+    check_equal "$1" "$3" "$(eventually_output 15 "^$3$" kn get pod "$2" -o jsonpath='{.status.containerStatuses[0].allocatedResourcesStatus[0].resources[*].health}')"
+}
 events() { kn get events --field-selector "involvedObject.name=$1" -o jsonpath='{.items[*].message}'; }
 has_event() { events "$1" | grep -q "$2"; }
 
@@ -61,11 +64,16 @@ check "a pod gets neither it nor one that is taken" eventually 15 has_event seco
 on worker-1 rm $DATA/a.sick
 check "it starts when the device has recovered" ready second
 check_equal "with that device" a "$(widgets_of second)"
+health_is "its status says that the device is healthy" second Healthy
+on worker-1 touch $DATA/a.sick
+health_is "and when it fails" second Unhealthy
+on worker-1 rm $DATA/a.sick
 kn delete pod first >/dev/null
 pod third 'example.com/widget: 2'
 check "a deleted pod's devices go to the next" ready third
 stop_plugin
 check_equal "without the plugin nothing is allocatable" "0 of 3" "$(eventually_output 15 "0 of 3" widgets)"
+health_is "and the health of its devices is unknown" second Unknown
 kn delete pod second third >/dev/null
 
 drop_in() { # FILE FIELDS

@@ -9,7 +9,7 @@ kubelet_flags() {
     else
         on "$host" rm -f /etc/kubernetes/kubelet.env
     fi
-    on "$host" pkill -x kubelet
+    on "$host" kill "$old"
     eventually 15 component_restarted "$host" kubelet "$old" && eventually 20 kubelet_answers "$host"
 }
 kubelet_answers() { on "$1" curl -sf --max-time 2 http://127.0.0.1:10248/readyz; }

@@ -91,6 +91,8 @@ def serve():
 
 
 if command == "serve":
+    with open(f"{argument}/pid", "w") as file:
+        print(os.getpid(), file=file)
     serve()
 elif command == "register":
     try:
