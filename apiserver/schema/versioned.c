@@ -2,6 +2,7 @@
 #include <pthread.h>
 #include "apiserver/schema/schema_internal.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/json/json.h"
 #include "common/program/features.h"
 
@@ -28,6 +29,10 @@ static unsigned restrictions_of(const struct schema_field *field)
         return 0;
     if (!schema_field_exists(field))
         return 1U << FIELD_OF_OTHER_VERSION | 1U << FIELD_DISABLED;
+    /* Kubernetes 1.34 keeps a claim's tolerations although their gate is off. */
+    if (field->gate == FEATURE_DRADeviceTaints && !version_reached(35) &&
+        same_text(field->name, "tolerations"))
+        return 0;
     if (!feature_enabled(field->gate))
         return 1U << FIELD_DISABLED;
     return feature_is_missing(field->gate) ? 1U << FIELD_UNIMPLEMENTED : 0;
