@@ -340,9 +340,8 @@ void watches_start(struct watches *w)
     o->resource_claims = follow(w, devices, "resourceclaims", NULL, on_device);
     o->resource_slices = follow(w, devices, "resourceslices", NULL, on_device);
     o->device_classes = follow(w, devices, "deviceclasses", NULL, on_device_class);
-    if (taint_rule_api_version()) {
+    if (taint_rule_api_version())
         o->taint_rules = follow(w, taint_rule_api_version(), "devicetaintrules", "spec", on_device);
-    }
     informer_add_index(o->resource_claims, CLAIMS_BY_OWNER, informer_index_controller_uid);
     o->device_stock = device_stock_new(o->resource_slices, o->resource_claims);
 

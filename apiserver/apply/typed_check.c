@@ -196,7 +196,7 @@ static void check_list(struct check *c, const struct schema_field *f, const cJSO
         if (!text) {
             cleanup_free char *what = mem_printf("element %d: %s", i - 1, why);
             report_mistake(c, p, what);
-            continue;
+            return; /* as Kubernetes does */
         }
         if (keyed && strmap_has(&seen, text)) {
             cleanup_free char *what = mem_printf("duplicate entries for key %s", text);
