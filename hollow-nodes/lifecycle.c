@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 
 #define DEADLINE_MESSAGE "Pod was active on the node longer than the specified deadline"
 enum { FIRST_ADDRESS = 2, LAST_ADDRESS = 254 };
@@ -193,6 +194,7 @@ cJSON *lifecycle_status(const struct node *node, const struct pod *state, const 
         .now = time_now_seconds()};
     cJSON *status = status_compute(&input);
     status_keep_end(input.old_status, status);
-    add_pod_resources(status, json_path(pod, "spec.resources"));
+    if (feature_enabled(FEATURE_InPlacePodLevelResourcesVerticalScaling))
+        add_pod_resources(status, json_path(pod, "spec.resources"));
     return status;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include "common/base/mem.h"
 #include "common/api/node_labels.h"
+#include "common/pod/declared_features.h"
 #include "common/base/text.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
@@ -58,6 +59,15 @@ static void add_conditions(struct buf *b, bool transition)
     buf_addc(b, ']');
 }
 
+static void add_declared_features(struct buf *b)
+{
+    cleanup_json cJSON *names = declared_features_json(declared_features_enabled());
+    if (!names)
+        return;
+    buf_adds(b, ",\"declaredFeatures\":");
+    json_print(names, b);
+}
+
 static void add_status(struct buf *b, const struct node *node)
 {
     static const char resources[] = "{\"cpu\":\"32\",\"memory\":\"131858436Ki\",\"pods\":\"110\","
@@ -68,6 +78,7 @@ static void add_status(struct buf *b, const struct node *node)
     unsigned long long id = text_hash(TEXT_HASH_START, node->name);
     buf_printf(b, "{\"capacity\":%s,\"allocatable\":%s,", resources, resources);
     add_conditions(b, true);
+    add_declared_features(b);
     buf_printf(b,
                ",\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"%s\"},{\"type\":"
                "\"Hostname\",\"address\":\"%s\"}],\"daemonEndpoints\":{\"kubeletEndpoint\":{"
@@ -113,6 +124,9 @@ static bool register_node(struct node *node)
     cJSON_ArrayForEach (condition, json_path(object, "status.conditions"))
         if (!strcmp(json_str_or(condition, "status", ""), "Unknown"))
             atomic_store(&node->must_report, true);
+    if (declared_features_enabled() &
+        ~declared_features_parse(json_path(object, "status.declaredFeatures")))
+        atomic_store(&node->must_report, true);
     node->uid = mem_strdup(json_str_or(object, "metadata.uid", ""));
     return true;
 }
@@ -123,6 +137,8 @@ static bool report_status(const struct node *node, bool transition)
     cleanup_free char *path = mem_printf("/api/v1/nodes/%s/status", node->name);
     buf_adds(&b, "{\"status\":{");
     add_conditions(&b, transition);
+    if (transition)
+        add_declared_features(&b);
     buf_adds(&b, "}}");
     return client_call(node, "PATCH", path, b.data, NULL) == 200;
 }

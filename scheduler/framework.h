@@ -80,7 +80,7 @@ extern const struct plugin plugin_node_unschedulable, plugin_taint_toleration, p
     plugin_node_ports, plugin_node_resources_fit, plugin_pod_topology_spread,
     plugin_inter_pod_affinity, plugin_volume_restrictions, plugin_volume_limits,
     plugin_volume_binding, plugin_volume_zone, plugin_balanced_allocation, plugin_image_locality,
-    plugin_dynamic_resources;
+    plugin_dynamic_resources, plugin_declared_features;
 
 /* `owners` may be NULL. */
 void cycle_begin(struct cycle *c, const struct pod_info *pod, const struct profile *profile,

@@ -95,6 +95,18 @@ bool container_restarts(const cJSON *pod, const struct pod_container *c, int exi
     return strcmp(policy, "Always") == 0 || (strcmp(policy, "OnFailure") == 0 && exit_code != 0);
 }
 
+bool pod_may_restart_all(const cJSON *pod)
+{
+    static const char *const lists[] = {"spec.initContainers", "spec.containers"};
+    const cJSON *container, *rule;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        cJSON_ArrayForEach (container, json_path(pod, lists[i]))
+            cJSON_ArrayForEach (rule, json_get(container, "restartPolicyRules"))
+                if (strcmp(json_str_or(rule, "action", ""), "RestartAllContainers") == 0)
+                    return true;
+    return false;
+}
+
 bool mount_asks_recursive_read_only(const cJSON *volume_mount)
 {
     return strcmp(json_str_or(volume_mount, "recursiveReadOnly", "Disabled"), "Disabled") != 0;

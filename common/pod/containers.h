@@ -30,6 +30,8 @@ const char *pod_restart_policy(const cJSON *pod); /* "Always" by default */
 bool container_restarts(const cJSON *pod, const struct pod_container *c, int exit_code);
 /* The action of the container's first restart rule that matches the exit code, or NULL. */
 const char *container_restart_action(const cJSON *container, int exit_code);
+/* Does any container have a rule with the action RestartAllContainers? */
+bool pod_may_restart_all(const cJSON *pod);
 bool mount_asks_recursive_read_only(const cJSON *volume_mount); /* Enabled or IfPossible */
 bool pod_host_network(const cJSON *pod);
 /* "Succeeded" or "Failed" in the API. */

@@ -15,6 +15,7 @@
 #include "common/base/timefmt.h"
 #include "common/linux/wireguard_key.h"
 #include "common/network/local_pods.h"
+#include "common/pod/declared_features.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/node/kernel_check.h"
 #include "kubelet/node/node.h"
@@ -240,10 +241,10 @@ static cJSON *status_now(struct node_agent *a, const cJSON *old)
     set_addresses(a, old, status);
     json_set_int(status, "daemonEndpoints.kubeletEndpoint.Port", a->config.port);
     json_set_bool(status, "features.supplementalGroupsPolicy", atomic_load(&k->strict_groups));
-    /* From 1.36, Kubernetes' scheduler and apiserver use these features only on nodes that declare them. */
-    static const char *const declared[] = {"InPlacePodLevelResourcesVerticalScaling",
-                                           "RestartAllContainersOnContainerExits"};
-    json_set(status, "declaredFeatures", cJSON_CreateStringArray(declared, ARRAY_LEN(declared)));
+    /* Not compared by worth_reporting(), because an older apiserver drops the field. */
+    cJSON *declared = declared_features_json(declared_features_enabled());
+    if (declared || json_get(old, "declaredFeatures"))
+        json_set(status, "declaredFeatures", declared ? declared : cJSON_CreateNull());
     if (a->images)
         json_set(status, "images", json_dup(a->images));
     unsigned under = atomic_load(&k->pressure);

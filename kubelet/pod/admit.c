@@ -12,6 +12,8 @@
 #include "common/api/quantity.h"
 #include "common/api/quota.h"
 #include "common/base/saturate.h"
+#include "common/pod/declared_features.h"
+#include "common/program/features.h"
 #include "kubelet/cgroup/usage.h"
 #include "kubelet/pod/host_ports.h"
 #include "kubelet/pod/pod.h"
@@ -38,7 +40,7 @@ bool admit_sysctl_is_safe(const char *name)
     for (size_t i = 0; i < ARRAY_LEN(safe); i++)
         if (strcmp(name, safe[i]) == 0)
             return true;
-    return false;
+    return version_reached(37) && one_of(name, "net.ipv4.tcp_notsent_lowat,net.ipv4.tcp_slow_start_after_idle");
 }
 
 static bool listed(const char *name, const char *allowed)
@@ -249,6 +251,10 @@ char *admit_refuses(const struct kubelet *k, const cJSON *pod, const char **reas
     why = admit_apparmor(pod);
     if (why)
         return why;
+    *reason = "PodFeatureUnsupported";
+    cleanup_free char *missing = declared_features_text(declared_features_for_pod(pod) & ~declared_features_enabled());
+    if (*missing)
+        return mem_printf("Pod requires node features that are not available: %s", missing);
     *reason = "NodeAffinity";
     return node_unfit(k, pod);
 }

@@ -16,6 +16,7 @@ enum cluster_event {
     EVENT_STORAGE_CLASS = 1 << 11,
     EVENT_DEVICE = 1 << 12,    /* a ResourceClaim, ResourceSlice or DeviceClass */
     EVENT_NAMESPACE = 1 << 13, /* its labels */
-    EVENT_KINDS = 14,
+    EVENT_NODE_FEATURES = 1 << 14,
+    EVENT_KINDS = 15,
     EVENT_ALL = (1 << EVENT_KINDS) - 1,
 };

@@ -5,6 +5,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/pod/declared_features.h"
 #include "scheduler/cache/cache.h"
 #include "scheduler/records/excerpt.h"
 
@@ -12,7 +13,7 @@ static const struct excerpt_field metadata_fields[] = {{"labels", 1, 0, NULL}, {
 static const struct excerpt_field spec_fields[] = {
     {"taints", 1, 0, NULL}, {"unschedulable", 1, 0, NULL}, {0}};
 static const struct excerpt_field status_fields[] = {
-    {"allocatable", 1, 0, NULL}, {"images", 1, 0, NULL}, {0}};
+    {"allocatable", 1, 0, NULL}, {"declaredFeatures", 1, 0, NULL}, {"images", 1, 0, NULL}, {0}};
 static const struct excerpt_field node_fields[] = {
     {"metadata", 1, 0, metadata_fields},
     {"spec", 1, 0, spec_fields},
@@ -112,6 +113,7 @@ static unsigned update_node(struct cache *c, struct node_info *n, const cJSON *n
     const cJSON *labels = json_path(node, "metadata.labels");
     struct taint_set *taints = taint_set_intern(json_path(node, "spec.taints"));
     bool unschedulable = json_bool(node, "spec.unschedulable", false);
+    unsigned features = declared_features_parse(json_path(node, "status.declaredFeatures"));
     struct resources allocatable = {0};
     resources_from_json(&allocatable, json_path(node, "status.allocatable"));
 
@@ -126,6 +128,7 @@ static unsigned update_node(struct cache *c, struct node_info *n, const cJSON *n
         events |= resources_equal(&n->allocatable, &allocatable) ? 0 : EVENT_NODE_ALLOCATABLE;
         events |= json_equal(n->labels, labels) ? 0 : EVENT_NODE_LABEL;
         events |= n->taints == taints && n->unschedulable == unschedulable ? 0 : EVENT_NODE_TAINT;
+        events |= n->declared_features == features ? 0 : EVENT_NODE_FEATURES;
     }
     if (events & (EVENT_NODE_ADD | EVENT_NODE_LABEL))
         c->nodes_in_order = false;
@@ -136,6 +139,7 @@ static unsigned update_node(struct cache *c, struct node_info *n, const cJSON *n
     resources_clear(&n->allocatable);
     n->allocatable = allocatable;
     n->unschedulable = unschedulable;
+    n->declared_features = features;
     set_images(c, n, json_path(node, "status.images"));
     c->generation += events != 0;
     return events;

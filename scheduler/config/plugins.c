@@ -60,6 +60,7 @@ static const struct known_plugin {
     {"NodeResourcesBalancedAllocation", &plugin_balanced_allocation, "preScore,score", "", ""},
     {"ImageLocality", &plugin_image_locality, "score", "", ""},
     {"DefaultBinder", NULL, "bind", "", ""},
+    {"NodeDeclaredFeatures", &plugin_declared_features, "preFilter,filter", "preFilter", ""},
 };
 _Static_assert(ARRAY_LEN(known) <= PLUGINS_MAX, "a list can hold every plugin");
 

@@ -45,9 +45,13 @@ static const struct excerpt_field metadata_fields[] = {
 };
 static const struct excerpt_field resources_fields[] = {{"requests", BOTH, 0, NULL}, {0}};
 static const struct excerpt_field container_fields[] = {
-    {"name", BOTH, 0, NULL},          {"image", PENDING, 0, NULL},
-    {"ports", BOTH, 0, NULL},         {"resources", BOTH, 0, resources_fields},
-    {"restartPolicy", BOTH, 0, NULL}, {0},
+    {"name", BOTH, 0, NULL},
+    {"image", PENDING, 0, NULL},
+    {"ports", BOTH, 0, NULL},
+    {"resources", BOTH, 0, resources_fields},
+    {"restartPolicy", BOTH, 0, NULL},
+    {"restartPolicyRules", PENDING, 0, NULL},
+    {0},
 };
 static const struct excerpt_field affinity_fields[] = {
     {"nodeAffinity", PENDING, 0, NULL},

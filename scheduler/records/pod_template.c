@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/pod/declared_features.h"
 
 #define REQUIRED  "requiredDuringSchedulingIgnoredDuringExecution"
 #define PREFERRED "preferredDuringSchedulingIgnoredDuringExecution"
@@ -100,6 +101,7 @@ static void parse_pending(struct pod_template *t, cJSON *pod_taken, const char *
     cJSON_ArrayForEach (owner, json_path(t->json, "metadata.ownerReferences"))
         if (json_bool(owner, "controller", false))
             t->controller = owner;
+    t->needed_features = declared_features_for_pod(t->json);
     t->scheduler_name = json_str_or(t->spec, "schedulerName", "default-scheduler");
     t->may_preempt = !same_text(json_str_or(t->spec, "preemptionPolicy", ""), "Never");
     t->gated = unless_empty(json_get(t->spec, "schedulingGates"));

@@ -48,6 +48,7 @@ struct pod_template {
     const cJSON *spec, *tolerations, *node_selector, *required_nodes, *preferred_nodes;
     const cJSON *controller; /* its ownerReference */
     const char *scheduler_name;
+    unsigned needed_features; /* that its node must declare */
     struct spread_constraint *spread;
     size_t spread_count;
     bool may_preempt, gated, claims_devices;
