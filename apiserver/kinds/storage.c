@@ -146,7 +146,9 @@ static void validate_csinode(const cJSON *object, const cJSON *old, const struct
         strmap_put(&before, text_of(o, "name"), o);
     EACH (n, json_path(object, "spec.drivers")) {
         const cJSON *o = strmap_get(&before, text_of(n, "name"));
-        if (o && !json_equal(n, o))
+        if (o && !(json_equal_at(n, o, "nodeID") && json_equal_at(n, o, "topologyKeys") &&
+                   (json_equal_at(n, o, "allocatable") ||
+                    feature_enabled(FEATURE_MutableCSINodeAllocatableCount))))
             field_invalid(e, PATH_ROOT("CSINodeDriver"), n, IMMUTABLE);
     }
 }

@@ -6,11 +6,9 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
-#define POD_SPEC  "PodSpec"
-#define SELINUX   "Skiff's kubelet does not apply SELinux labels"
-#define MOUNT     "Skiff's kubelet cannot mount this type of volume; use a CSI driver"
-#define SCHEDULER "Skiff's scheduler ignores this field"
-#define NO_EFFECT "this field has no effect in Skiff"
+#define POD_SPEC "PodSpec"
+#define SELINUX  "Skiff's kubelet does not apply SELinux labels"
+#define MOUNT    "Skiff's kubelet cannot mount this type of volume; use a CSI driver"
 #define IN_TREE_VOLUMES                                                                            \
     "awsElasticBlockStore,azureDisk,azureFile,cephfs,cinder,fc,flexVolume,flocker,"                \
     "gcePersistentDisk,gitRepo,glusterfs,iscsi,photonPersistentDisk,portworxVolume,quobyte,"       \
@@ -27,7 +25,7 @@ static const struct inactive_field {
     {POD_SPEC, "initContainers.*.securityContext", "seLinuxOptions", SELINUX},
     {POD_SPEC, "volumes.*", IN_TREE_VOLUMES, MOUNT},
     {"PersistentVolume", "spec", IN_TREE_VOLUMES, MOUNT},
-    {"CSIDriver", "spec", "seLinuxMount,nodeAllocatableUpdatePeriodSeconds", NO_EFFECT},
+    {"CSIDriver", "spec", "seLinuxMount", SELINUX},
 };
 
 struct search {

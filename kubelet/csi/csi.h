@@ -75,7 +75,8 @@ struct csi_driver {
     struct rpc_client *client;
     char *node_id;
     int64_t max_volumes;
-    cJSON *topology; /* {label: value} */
+    int64_t asked_ms; /* monotonic: when it was last asked for max_volumes */
+    cJSON *topology;  /* {label: value} */
     bool stages, mount_group, expands, stats, conditions;
 };
 struct csi_driver *csi_driver_get(struct csi *c, const char *name, struct error **err);

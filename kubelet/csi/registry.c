@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/csi/csi.pb-c.h"
 #include "kubelet/csi/registration.pb-c.h"
@@ -98,13 +99,50 @@ void csi_driver_put(struct csi *c, struct csi_driver *d)
     pthread_mutex_unlock(&c->lock);
 }
 
+static Csi__V1__NodeGetInfoResponse *get_node_info(struct csi_driver *d, struct error **err)
+{
+    Csi__V1__NodeGetInfoRequest request = CSI__V1__NODE_GET_INFO_REQUEST__INIT;
+    d->asked_ms = time_monotonic_ms();
+    return (void *)csi_call(d->client, "/csi.v1.Node/NodeGetInfo", &request.base,
+                            &csi__v1__node_get_info_response__descriptor, err);
+}
+
+static void refresh_volume_limit(struct csi *c, struct csi_driver *d)
+{
+    cleanup_error struct error *failure = NULL;
+    cleanup_message Csi__V1__NodeGetInfoResponse *info = get_node_info(d, &failure);
+    if (!info) {
+        log_warn("Could not ask a CSI driver for its volume limit", "driver", d->name, "err", error_message(failure));
+        return;
+    }
+    c->node_due |= d->max_volumes != info->max_volumes_per_node;
+    d->max_volumes = info->max_volumes_per_node;
+}
+
+/* For nodeAllocatableUpdatePeriodSeconds. Returns the time until the next driver is due, at most
+ * longest_ms. Runs on the registry's thread, which alone changes the list. */
+static int refresh_volume_limits(struct csi *c, int longest_ms)
+{
+    int64_t next_ms = longest_ms;
+    for (size_t i = 0; i < c->count && feature_enabled(FEATURE_MutableCSINodeAllocatableCount); i++) {
+        struct csi_driver *d = c->drivers[i];
+        cleanup_object struct kube_object *about = NULL;
+        csi_about_driver(c, d->name, longest_ms, &about, NULL);
+        int64_t seconds = about ? json_int(about->json, "spec.nodeAllocatableUpdatePeriodSeconds", 0) : 0;
+        if (seconds <= 0 || seconds > INT32_MAX)
+            continue;
+        if (time_monotonic_ms() >= d->asked_ms + seconds * 1000)
+            refresh_volume_limit(c, d);
+        int64_t left_ms = d->asked_ms + seconds * 1000 - time_monotonic_ms();
+        next_ms = left_ms < next_ms ? left_ms : next_ms;
+    }
+    return next_ms > 0 ? (int)next_ms : 0;
+}
+
 /* Asks a driver what it can do. */
 static bool query_driver_info(struct csi_driver *d, struct error **err)
 {
-    Csi__V1__NodeGetInfoRequest info = CSI__V1__NODE_GET_INFO_REQUEST__INIT;
-    cleanup_message Csi__V1__NodeGetInfoResponse *i =
-        (void *)csi_call(d->client, "/csi.v1.Node/NodeGetInfo", &info.base,
-                         &csi__v1__node_get_info_response__descriptor, err);
+    cleanup_message Csi__V1__NodeGetInfoResponse *i = get_node_info(d, err);
     if (!i)
         return false;
     d->node_id = mem_strdup(i->node_id);
@@ -354,6 +392,7 @@ static void *watch_plugin_registry(void *arg)
     c->node_due = true;
     for (int64_t scanned_ms = time_monotonic_ms();;) {
         cleanup_error struct error *failure = NULL;
+        int calm_ms = refresh_volume_limits(c, CALM_MS);
         if (c->node_due && write_csinode(c, &failure))
             c->node_due = false;
         if (failure)
@@ -361,11 +400,11 @@ static void *watch_plugin_registry(void *arg)
         struct pollfd fds[] = {{.fd = c->stop, .events = POLLIN},
                                {.fd = notify_fd, .events = POLLIN}};
         bool expiring = dra_drivers_expire(c->o.dra_drivers, time_monotonic_ms());
-        int n = poll(fds, 2, c->node_due || expiring ? RETRY_MS : CALM_MS);
+        int n = poll(fds, 2, c->node_due || expiring ? RETRY_MS : calm_ms);
         if ((n < 0 && errno != EINTR) || fds[0].revents)
             return NULL;
         if (n == 0 && !c->node_due && time_monotonic_ms() - scanned_ms < CALM_MS)
-            continue; /* only the DRA drivers were due */
+            continue; /* only drivers were due */
         scanned_ms = time_monotonic_ms();
         char events[4096] __attribute__((aligned(__alignof__(struct inotify_event))));
         cleanup_free char *made = NULL;

@@ -81,7 +81,7 @@ k apply -f - >/dev/null <<YAML
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
 metadata: {name: $DRIVER, labels: {e2e: csi}}
-spec: {attachRequired: false, podInfoOnMount: true, volumeLifecycleModes: [Persistent, Ephemeral]}
+spec: {attachRequired: false, nodeAllocatableUpdatePeriodSeconds: 10, podInfoOnMount: true, volumeLifecycleModes: [Persistent, Ephemeral]}
 YAML
 kn create secret generic stage --from-literal=password=hunter2 >/dev/null
 kn create secret generic expand --from-literal=password=larger >/dev/null
@@ -89,7 +89,8 @@ check "a volume and its claim" volume e2e-csi vol-1
 pod early '[{name: v, persistentVolumeClaim: {claimName: e2e-csi}}]' >/dev/null
 check_output "without the driver a pod waits" "driver name $DRIVER not found in the list of registered CSI drivers" event pod early 'not found in the list'
 start_driver
-check_output "the driver registers" "^$DRIVER id-worker-1 7" eventually_output 15 "$DRIVER" csinode '{.spec.drivers[0].name} {.spec.drivers[0].nodeID} {.spec.drivers[0].allocatable.count}'
+check_output "the driver registers" "^$DRIVER id-worker-1 5" eventually_output 15 "$DRIVER" csinode '{.spec.drivers[0].name} {.spec.drivers[0].nodeID} {.spec.drivers[0].allocatable.count}'
+on worker-1 touch $DATA/more-volumes
 check_output "and is told so" '"pluginRegistered": true' eventually_output 5 true on worker-1 cat "$LOG"
 comes_to "its topology is a label of the node" '^worker-1$' k get node worker-1 -o jsonpath="{.metadata.labels.csi\.e2e\.skiff\.dev/node}"
 check_equal "whose key the CSINode names" "$DRIVER/node" "$(csinode '{.spec.drivers[0].topologyKeys[*]}')"
@@ -116,6 +117,7 @@ on worker-1 rm "$DATA/vol-1.sick"
 
 old=$(component_pid worker-1 kubelet)
 container=$(kn get pod early -o jsonpath='{.status.containerStatuses[0].containerID}')
+comes_to "the driver is asked for its volume limit again" '^7$' csinode '{.spec.drivers[0].allocatable.count}'
 on worker-1 pkill -9 -x kubelet
 check "the kubelet is killed and back" eventually 15 component_restarted worker-1 kubelet "$old"
 check_output "it knows the driver again" "$DRIVER" eventually_output 10 "$DRIVER" csinode '{.spec.drivers[*].name}'

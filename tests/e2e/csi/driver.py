@@ -53,7 +53,7 @@ def unmount(target):
 
 
 def get_info(request, context):
-    return csi.NodeGetInfoResponse(node_id="id-" + node, max_volumes_per_node=7,
+    return csi.NodeGetInfoResponse(node_id="id-" + node, max_volumes_per_node=7 if os.path.exists(data + "/more-volumes") else 5,
                                    accessible_topology=csi.Topology(segments={name + "/node": node}))
 
 
