@@ -9,6 +9,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/program/features.h"
 
 struct pod {
     const cJSON *meta, *spec, *security; /* security: spec.securityContext */
@@ -371,6 +372,7 @@ static bool sysctl_is_safe(const struct pod *p, const char *name)
         {29, "net.ipv4.tcp_fin_timeout,net.ipv4.tcp_keepalive_intvl,net.ipv4.tcp_keepalive_probes,"
              "net.ipv4.tcp_keepalive_time"},
         {32, "net.ipv4.tcp_rmem,net.ipv4.tcp_wmem"},
+        {37, "net.ipv4.tcp_notsent_lowat,net.ipv4.tcp_slow_start_after_idle"},
     };
     for (size_t i = 0; i < ARRAY_LEN(safe); i++)
         if (p->version >= safe[i].since && one_of(name, safe[i].names))
@@ -564,6 +566,8 @@ static const struct {
 void pod_security_evaluate(const cJSON *meta, const cJSON *spec, struct pod_security_policy policy,
                            bool brief, struct buf *out)
 {
+    if (policy.version > emulated_minor())
+        policy.version = emulated_minor();
     const struct pod p = {.meta = meta,
                           .spec = spec,
                           .security = json_get(spec, "securityContext"),
