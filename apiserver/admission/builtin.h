@@ -37,6 +37,8 @@ admission_step event_rate_limit_validate;
 admission_step default_storage_class_mutate, default_ingress_class_mutate, runtime_class_mutate;
 /* Volumes and claims are not gone before nobody uses them. */
 admission_step storage_object_protection_mutate;
+/* Whether a pod's node can carry out a resize. */
+admission_step declared_features_validate, pod_resize_validate;
 /* Claims grow when they are bound and their class allows it. */
 admission_step claim_resize_validate;
 /* Who may approve or sign for a signer, and that nobody asks for the rights of all. */

@@ -65,6 +65,8 @@ static const struct link {
      "ingresses.networking.k8s.io"},
     {DENY_SERVICE_EXTERNAL_IPS, CREATE | UPDATE, NULL, deny_external_ips_validate, "services"},
     {POD_TOPOLOGY_LABELS, CREATE, topology_labels_mutate, NULL, "pods,pods/binding"},
+    {NODE_DECLARED_FEATURE_VALIDATOR, UPDATE, NULL, declared_features_validate, "pods/resize"},
+    {POD_RESIZE_VALIDATOR, UPDATE, NULL, pod_resize_validate, "pods/resize"},
     /* Policies and webhooks see what all others have made of the object. */
     {MUTATING_ADMISSION_POLICY, ALL, mutating_policies_mutate, NULL, NULL},
     {MUTATING_ADMISSION_WEBHOOK, ALL, mutating_webhooks_mutate, NULL, NULL},

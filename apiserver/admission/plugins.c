@@ -24,8 +24,10 @@ static const char *const names[PLUGINS_COUNT] = {
     [MUTATING_ADMISSION_POLICY] = "MutatingAdmissionPolicy",
     [MUTATING_ADMISSION_WEBHOOK] = "MutatingAdmissionWebhook",
     [NAMESPACE_LIFECYCLE] = "NamespaceLifecycle",
+    [NODE_DECLARED_FEATURE_VALIDATOR] = "NodeDeclaredFeatureValidator",
     [NODE_RESTRICTION] = "NodeRestriction",
     [PERSISTENT_VOLUME_CLAIM_RESIZE] = "PersistentVolumeClaimResize",
+    [POD_RESIZE_VALIDATOR] = "PodResizeValidator",
     [POD_SECURITY] = "PodSecurity",
     [POD_TOPOLOGY_LABELS] = "PodTopologyLabels",
     [PRIORITY] = "Priority",
@@ -51,8 +53,7 @@ static const char *const names[PLUGINS_COUNT] = {
     [POD_TOLERATION_RESTRICTION] = "PodTolerationRestriction",
 };
 /* On by default in Kubernetes 1.36, so a complete list of plugins names them. */
-static const char idle[] = "JobValidation,NodeDeclaredFeatureValidator,PodGroupProtection,"
-                           "PodGroupWorkloadExists,PodResizeValidator";
+static const char idle[] = "JobValidation,PodGroupProtection,PodGroupWorkloadExists";
 
 /* Constant after admission_configure(). */
 static enum { AS_BY_DEFAULT, ENABLED, DISABLED } state[PLUGINS_COUNT];

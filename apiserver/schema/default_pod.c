@@ -2,13 +2,13 @@
  * Kubernetes, some are for pods only and never show in a template: requests taken from limits,
  * enableServiceLinks, and the host ports of a pod on the host's network. */
 #include <string.h>
+#include "apiserver/schema/default_pod_resources.h"
 #include "apiserver/schema/default_values.h"
 #include "apiserver/schema/defaults.h"
 #include "apiserver/schema/members.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/quantity.h"
-#include "common/api/quota.h"
 
 /* Always for images without a tag or digest and for ":latest", else IfNotPresent. */
 static const char *pull_policy(const char *image)
@@ -180,33 +180,6 @@ static void requests_from_limits(cJSON *c)
     }
 }
 
-static bool may_overcommit(const char *resource)
-{
-    return !strcmp(resource, "cpu") || !strcmp(resource, "memory");
-}
-
-/* Requests of the pod as a whole, where it is limited: those of its containers, else the limit.
- * https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/#pod-level-resource-specification */
-static void default_pod_requests(cJSON *spec)
-{
-    cJSON *whole = json_get(spec, "resources"), *limits = json_get(whole, "limits");
-    if (!cJSON_IsObject(limits) || !limits->child)
-        return;
-    cJSON *requests = default_object(whole, "requests");
-    if (!requests)
-        return;
-    cleanup_json cJSON *sum = quota_container_amounts(spec, "requests");
-    EACH (q, sum) {
-        if (may_overcommit(q->string) && !json_get(requests, q->string))
-            json_map_set(requests, q->string, json_dup(q));
-    }
-    EACH (q, limits) {
-        if ((may_overcommit(q->string) || !strncmp(q->string, "hugepages-", 10)) &&
-            !json_get(requests, q->string))
-            json_map_set(requests, q->string, json_dup(q));
-    }
-}
-
 /* podIP is the first of podIPs. If they differ, podIP counts: an old client has changed it. */
 static void default_pod_ips(cJSON *status)
 {
@@ -243,7 +216,7 @@ void default_pod(cJSON *object)
             }
         }
     }
-    default_pod_requests(spec);
+    default_pod_resources_before_admission(spec);
 }
 
 void default_pod_template_object(cJSON *o)

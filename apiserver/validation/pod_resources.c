@@ -1,10 +1,11 @@
-/* Resources of a pod as a whole (KEP-2837). */
+/* Resources of a pod as a whole (KEP-2837), and the resize policies of init containers. */
 #include <string.h>
 #include "apiserver/validation/common.h"
 #include "common/json/json.h"
 #include "common/json/json_index.h"
 #include "common/api/quantity.h"
 #include "common/api/quota.h"
+#include "common/program/features.h"
 
 static void check_names(const cJSON *list, const struct field_path *p, struct field_errors *e)
 {
@@ -35,10 +36,33 @@ static void check_sums(const cJSON *whole, const cJSON *sums, const char *what,
     }
 }
 
+static void check_init_resize_policies(const cJSON *spec, const struct field_path *p,
+                                       struct field_errors *e)
+{
+    const struct field_path list = {p, "initContainers", NULL, 0};
+    int i = 0;
+    EACH (c, json_get(spec, list.name)) {
+        const struct field_path container = {&list, NULL, NULL, i++},
+                                policies = {&container, "resizePolicy", NULL, 0};
+        if (same_text(text_of(c, "restartPolicy"), "Always"))
+            continue;
+        int j = 0;
+        EACH (policy, json_get(c, policies.name)) {
+            const struct field_path at = {&policies, NULL, NULL, j++};
+            if (same_text(text_of(policy, "restartPolicy"), "RestartContainer"))
+                field_invalid_str(
+                    e, PATH_CHILD(&at, "restartPolicy"), "RestartContainer",
+                    "must not be set to 'RestartContainer' for non-sidecar initContainers");
+        }
+    }
+}
+
 void check_pod_resources(const cJSON *spec, const struct field_path *p, struct field_errors *e)
 {
     const cJSON *resources = json_get(spec, "resources"), *limits = json_get(resources, "limits"),
                 *requests = json_get(resources, "requests");
+    if (version_reached(36))
+        check_init_resize_policies(spec, p, e);
     if (!resources)
         return;
     const struct field_path at = {p, "resources", NULL, 0}, limits_path = {&at, "limits", NULL, 0},

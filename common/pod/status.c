@@ -93,6 +93,18 @@ static void set_volume_mounts(cJSON *o, const cJSON *spec, bool recursive_read_o
     }
 }
 
+/* An init container runs again in a new sandbox, but the API may not let its status leave the state
+ * "terminated". Returns the reported status in that case. */
+static const cJSON *final_init_status(const cJSON *pod, const struct pod_container *want)
+{
+    const cJSON *status =
+        find_by(json_path(pod, "status.initContainerStatuses"), "name", want->name);
+    const cJSON *end = json_path(status, "state.terminated");
+    bool is_final = end && !container_restarts(pod, want, (int)json_int(end, "exitCode", 0)) &&
+                    !pod_may_restart_all(pod);
+    return is_final ? status : NULL;
+}
+
 static cJSON *container_status(const struct status_input *in, const struct pod_container *want,
                                const cJSON *old_array)
 {
@@ -111,6 +123,9 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
     bool was_terminated = json_path(old, "state.terminated") != NULL;
     if (!c && old && (was_terminated || (in->terminal && json_str(old, "containerID"))))
         return json_dup(old); /* the runtime forgot a container whose end was reported */
+    const cJSON *final = final_init_status(in->pod, want);
+    if (final && c && c->state != CONTAINER_EXITED)
+        return json_dup(final);
 
     cJSON *o = cJSON_CreateObject();
     json_set_str(o, "name", want->name);
@@ -133,7 +148,7 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
         bool stays_ended =
             want->kind >= CONTAINER_MAIN && !container_restarts(in->pod, want, c->exit_code);
         bool replaced = s && s->replaced && strcmp(s->replaced, c->id) == 0;
-        if (((blocked && !stays_ended) || replaced) && !in->terminal) {
+        if (((blocked && !stays_ended) || replaced) && !in->terminal && !final) {
             state = waiting(blocked ? blocked : idle, blocked ? s->waiting_message : NULL);
             last = terminated(in, c);
         } else {

@@ -113,9 +113,14 @@ check_output "events" 'ResizeCompleted' eventually_output 5 ResizeCompleted kn d
 check "memory, whose policy is a restart" resize sized '{"limits":{"memory":"48Mi"}}'
 check "the container was restarted" eventually 20 field_becomes sized '{.status.containerStatuses[0].restartCount}' 1
 check "with the new limit" eventually 10 field_becomes sized '{.status.containerStatuses[0].resources.limits.memory}' 48Mi
-check "more than the node has" resize sized '{"requests":{"cpu":"1000"},"limits":{"cpu":"1000"}}'
-check "is infeasible" eventually 10 field_becomes sized '{.status.conditions[?(@.type=="PodResizePending")].reason}' Infeasible
-check_output "and says why" "Node didn't have enough capacity: cpu, requested: 1000000, capacity: [0-9]+" field sized '{.status.conditions[?(@.type=="PodResizePending")].message}'
+check_fails "more than the node has is refused" "node didn't have enough allocatable resources: cpu" resize sized '{"requests":{"cpu":"1000"},"limits":{"cpu":"1000"}}'
+check "another pod on its node" pod neighbor "nodeName: $node" '    command: [sleep, "1000"]
+    resources: {requests: {cpu: 10m}}'
+check "runs" ready neighbor
+all_cpu=$(k get node "$node" -o jsonpath='"cpu":"{.status.allocatable.cpu}"')
+check "more than the node has left" resize sized "{\"requests\":{$all_cpu},\"limits\":{$all_cpu}}"
+check "is deferred" eventually 10 field_becomes sized '{.status.conditions[?(@.type=="PodResizePending")].reason}' Deferred
+check_output "and says why" "Node didn't have enough resource: cpu, requested: [0-9]+, used: [0-9]+" field sized '{.status.conditions[?(@.type=="PodResizePending")].message}'
 check_equal "what was allocated stays" "200m 70m" "$(field sized '{.status.containerStatuses[0].resources.limits.cpu} {.status.containerStatuses[0].allocatedResources.cpu}')"
 old=$(component_pid "$node" kubelet)
 on "$node" pkill -9 -x kubelet
@@ -127,11 +132,11 @@ check_fails "a resize of a container that does not exist is refused" 'containers
     kn patch pod sized --subresource resize -p '{"spec":{"containers":[{"name":"typo","resources":{"limits":{"cpu":"1"}}}]}}'
 
 # --- in-place resize of pod-level resources ---
-check "a pod with resources of its own" pod whole 'resources: {requests: {cpu: 50m, memory: 16Mi}, limits: {cpu: 500m, memory: 64Mi}}' \
+check "a pod with resources of its own" pod whole "nodeName: $node
+  resources: {requests: {cpu: 50m, memory: 16Mi}, limits: {cpu: 500m, memory: 64Mi}}" \
     '    command: [sh, -c, "dd if=/dev/zero bs=20M count=1 | { head -c 1 >/filled; sleep 65433; }"]
     resizePolicy: [{resourceName: cpu, restartPolicy: RestartContainer}]'
 check "runs" ready whole
-node=$(field whole '{.spec.nodeName}')
 pod_memory() {
     local pattern
     pattern="*$(field whole '{.metadata.uid}' | tr - '?')"
@@ -139,7 +144,7 @@ pod_memory() {
 }
 resize_pod() { kn patch pod whole --subresource resize -p "{\"spec\":{\"resources\":$1}}"; }
 SIZE='{.status.resources.limits.memory} {.status.allocatedResources.cpu} {.status.containerStatuses[0].restartCount}'
-CONDITION='{.status.conditions[?(@.reason=="Infeasible")].type}{.status.conditions[?(@.reason=="Error")].type}'
+CONDITION='{.status.conditions[?(@.reason=="Deferred")].type}{.status.conditions[?(@.reason=="Error")].type}'
 check_equal "its status has them" "64Mi 50m 0" "$(field whole "$SIZE")"
 check "its node declares that it can resize them" grep -q InPlacePodLevelResourcesVerticalScaling \
     <(k get node "$node" -o 'jsonpath={.status.declaredFeatures}')
@@ -158,8 +163,8 @@ check "also for a restarted kubelet" eventually 15 component_restarted "$node" k
 kn annotate pod whole again=yes >/dev/null
 check "which runs the pod" eventually 10 kn exec whole -- true
 check_equal "the limit stays" "$((96 << 20)) 96Mi 60m 0" "$(pod_memory) $(field whole "$SIZE")"
-check "more CPU than the node has" resize_pod '{"requests":{"cpu":"1000"},"limits":{"cpu":"1000","memory":"96Mi"}}'
-check "is infeasible" eventually 10 field_becomes whole '{.status.conditions[?(@.type=="PodResizePending")].reason}' Infeasible
+check "more CPU than the node has left" resize_pod "{\"requests\":{$all_cpu},\"limits\":{$all_cpu,\"memory\":\"96Mi\"}}"
+check "is deferred" eventually 10 field_becomes whole '{.status.conditions[?(@.type=="PodResizePending")].reason}' Deferred
 check_equal "and changes nothing" "96Mi 60m 0" "$(field whole "$SIZE")"
 check "another CPU limit" resize_pod '{"requests":{"cpu":"70m"},"limits":{"cpu":"600m","memory":"80Mi"}}'
 check "restarts the container whose policy says so" eventually 20 field_becomes whole "$CONDITION$SIZE" "80Mi 70m 1"

@@ -5,13 +5,14 @@
 #include <string.h>
 #include "apiserver/kinds/kind.h"
 #include "apiserver/kinds/strategy.h"
+#include "apiserver/schema/default_pod_resources.h"
 #include "apiserver/schema/members.h"
 #include "apiserver/validation/apparmor.h"
+#include "apiserver/validation/container_status.h"
 #include "common/api/apparmor.h"
 #include "common/api/conditions.h"
 #include "common/json/json.h"
 #include "common/json/json_index.h"
-#include "common/api/pod_qos.h"
 #include "common/api/selector.h"
 #include "common/base/strmap.h"
 #include "common/base/timefmt.h"
@@ -79,7 +80,8 @@ static cJSON *confine_to_resources(const struct resource *r, cJSON *asked, const
     cJSON *pod = unchanged_pod(asked, old);
     take_resources(pod, asked, "spec.containers");
     take_resources(pod, asked, "spec.initContainers");
-    copy_field(json_ensure_object(pod, "spec"), json_get(asked, "spec"), "resources");
+    if (feature_enabled(FEATURE_InPlacePodLevelResourcesVerticalScaling))
+        copy_field(json_ensure_object(pod, "spec"), json_get(asked, "spec"), "resources");
     cJSON_Delete(asked);
     return pod;
 }
@@ -335,6 +337,17 @@ static void keep_observed_generations(cJSON *status, const cJSON *old)
                        "observedGeneration");
 }
 
+/* A client that does not know spec.resources must not clear it. */
+static void update_pod_resources(cJSON *pod, const cJSON *old, const struct subresource *sub)
+{
+    if (!feature_enabled(FEATURE_PodLevelResourcesFixDefaulting))
+        return;
+    if (!json_path(pod, "spec.resources"))
+        copy_field(json_get(pod, "spec"), json_get(old, "spec"), "resources");
+    if (sub && same_text(sub->name, "resize"))
+        default_pod_resources_after_admission(json_get(pod, "spec"));
+}
+
 static bool pod_prepare(cJSON *pod, const cJSON *old, const struct subresource *sub,
                         struct error **err)
 {
@@ -345,11 +358,14 @@ static bool pod_prepare(cJSON *pod, const cJSON *old, const struct subresource *
             json_set_str(pod, "status.qosClass", json_str(old, "status.qosClass"));
         if (subresource_is_status(sub))
             keep_observed_generations(json_get(pod, "status"), json_get(old, "status"));
+        else
+            update_pod_resources(pod, old, sub);
         return true;
     }
+    default_pod_resources_after_admission(json_get(pod, "spec"));
     cJSON *status = cJSON_CreateObject();
     json_map_set_str(status, "phase", "Pending");
-    json_map_set_str(status, "qosClass", pod_qos_class(pod));
+    json_map_set_str(status, "qosClass", default_qos_class(pod));
     if (cJSON_GetArraySize(json_path(pod, "spec.schedulingGates")))
         add_gated_condition(status);
     json_map_set(pod, "status", status);
@@ -586,6 +602,7 @@ static void check_pod_status(const cJSON *pod, const cJSON *old, struct field_er
                         "may not be set on pods that are already bound to a node");
     if (json_path(old, "status.qosClass"))
         check_immutable(status, json_get(old, "status"), "qosClass", p, e);
+    check_container_statuses(pod, old, e);
     int i = 0;
     cleanup_json_index struct json_index index = {0};
     EACH (claim, json_get(status, "resourceClaimStatuses")) {

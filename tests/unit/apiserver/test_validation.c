@@ -317,7 +317,8 @@ static const struct {
      "resize", NULL},
     {"v1", "Pod", SIZED("\"requests\":{\"cpu\":\"1\"},\"limits\":{\"ephemeral-storage\":\"1Gi\"}"),
      SIZED("\"requests\":{\"cpu\":\"1\",\"memory\":\"1Mi\"}"), "resize",
-     "Pod \"web\" is invalid: spec: Forbidden: only cpu and memory resources are mutable"},
+     "Pod \"web\" is invalid: [spec.containers[0].resources.requests: Forbidden: resource requests cannot be removed, "
+     "spec: Forbidden: only cpu and memory resources are mutable]"},
     {"v1", "Pod", SIZED("\"requests\":{\"cpu\":\"1\"}"), SIZED("\"requests\":{\"cpu\":\"1\",\"memory\":\"1Mi\"}"), "resize",
      "Pod \"web\" is invalid: spec.containers[0].resources.requests: Forbidden: resource requests cannot be removed"},
     {"v1", "Pod", SIZED("\"limits\":{\"cpu\":\"1\",\"memory\":\"1Mi\"}"), SIZED("\"requests\":{\"cpu\":\"1\",\"memory\":\"1Mi\"}"),
@@ -431,7 +432,7 @@ static const struct {
     {"v1", "Pod",
      POD("{\"resources\":{\"requests\":{\"cpu\":\"1\"},\"limits\":{\"memory\":\"1Gi\",\"ephemeral-storage\":\"1Gi\"}},\"containers\":[{\"name\":\"a\",\"image\":\"i\",\"resources\":{\"requests\":{\"cpu\":\"600m\"}}},{\"name\":\"b\",\"image\":\"i\",\"resources\":{\"requests\":{\"cpu\":\"600m\"},\"limits\":{\"memory\":\"2Gi\"}}}]}"),
      NULL, "",
-     "Pod \"web\" is invalid: [spec.resources.limits[ephemeral-storage]: Unsupported value: \"ephemeral-storage\": supported values: \"cpu\", \"hugepages-\", \"memory\", spec.resources.requests: Invalid value: \"2Gi\": must be less than or equal to memory limit of 1Gi, spec.resources.requests[cpu]: Invalid value: \"1\": must be greater than or equal to aggregate container requests of 1200m, spec.resources.containers[1][memory].limits: Invalid value: \"2Gi\": must be less than or equal to pod limits of 1Gi]"},
+     "Pod \"web\" is invalid: [spec.resources.limits[ephemeral-storage]: Unsupported value: \"ephemeral-storage\": supported values: \"cpu\", \"hugepages-\", \"memory\", spec.resources.requests[cpu]: Invalid value: \"1\": must be greater than or equal to aggregate container requests of 1200m, spec.resources.containers[1][memory].limits: Invalid value: \"2Gi\": must be less than or equal to pod limits of 1Gi]"},
     {"v1", "Pod",
      POD("{\"hostnameOverride\":\"a.b\",\"setHostnameAsFQDN\":true,\"containers\":[{\"name\":\"a\",\"image\":\"i\"}]}"),
      NULL, "",

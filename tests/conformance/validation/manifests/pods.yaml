@@ -251,3 +251,41 @@
     nodeSelector: {app: a}
     affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: a, operator: Exists}]}]}}}
     containers: *one
+- apiVersion: v1
+  kind: Pod
+  only: Statuses.\d.state$
+  spec:
+    restartPolicy: OnFailure
+    initContainers: [{name: i, image: a, resources: {limits: {cpu: "1"}}}, {name: s, image: a, restartPolicy: Always, resources: {limits: {cpu: "1"}}}]
+    containers: [{name: a, image: a, resources: {limits: {cpu: "1", ephemeral-storage: 1Gi}}}, {name: b, image: a}]
+  status:
+    initContainerStatuses: [{name: i, state: {terminated: {exitCode: 0}}}, {name: s, state: {terminated: {exitCode: 0}}}]
+    containerStatuses: [{name: a, state: {terminated: {exitCode: 0}}}, {name: b, state: {terminated: {exitCode: 1}}}]
+    ephemeralContainerStatuses: [{name: e, state: {terminated: {exitCode: 1}}}]
+  updates:
+  - status: {containerStatuses: {0: {allocatedResourcesStatus: [{name: cpu, resources: [{resourceID: a, health: Healthy}]}]}}}
+  - status: {containerStatuses: {0: {allocatedResourcesStatus: [{name: "claim:a", resources: [{resourceID: a, health: Odd}, {resourceID: a}]}]}}}
+  resize:
+  - spec: {initContainers: {0: {resources: {limits: {cpu: null}}}}}
+  - spec: {initContainers: {1: {resources: {limits: {cpu: "2"}}}}}
+  - spec: {initContainers: {1: {resources: {limits: {ephemeral-storage: 2Gi}}}}}
+  - spec: {containers: {0: {resources: {limits: {ephemeral-storage: null}}}}}
+  - spec: {resources: {limits: {cpu: 1m}}}
+- apiVersion: v1
+  kind: Pod
+  only: ^spec.resources$
+  spec: {resources: {limits: {cpu: "2"}}, containers: &sized [{name: a, image: a, resources: {limits: {cpu: "1"}}}]}
+  resize: &growth
+  - spec: {containers: {0: {resources: {limits: {cpu: "2"}}}}}
+  - spec: {resources: {limits: {cpu: "3"}}}
+- apiVersion: v1
+  kind: Pod
+  only: ^spec.os$
+  spec: {os: {name: windows}, containers: *sized}
+  resize: *growth
+- apiVersion: v1
+  kind: Pod
+  only: Statuses.0.state$
+  spec: {containers: *sized}
+  status: {containerStatuses: [{name: a, state: {running: {}}}]}
+  resize: *growth
