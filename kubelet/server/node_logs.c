@@ -13,6 +13,7 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/linux/child.h"
 
@@ -66,13 +67,18 @@ static void send_directory(struct httpd_request *r, int fd)
     httpd_reply(r, 200, PLAIN_TEXT, buf_str(&text), text.len);
 }
 
-static void send_path(struct httpd_request *r, const char *path)
+static int open_log(const char *path)
 {
     path += strspn(path, "/");
     cleanup_close int root = open("/var/log", O_PATH | O_DIRECTORY | O_CLOEXEC);
     struct open_how how = {.flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY,
                            .resolve = RESOLVE_BENEATH};
-    cleanup_close int fd = (int)syscall(SYS_openat2, root, *path ? path : ".", &how, sizeof how);
+    return (int)syscall(SYS_openat2, root, *path ? path : ".", &how, sizeof how);
+}
+
+static void send_path(struct httpd_request *r, const char *path)
+{
+    cleanup_close int fd = open_log(path);
     struct stat st;
     if (fd < 0 && errno == ENOSYS)
         refuse(r, 501, "reading the node's logs needs Linux 5.6 or later");
@@ -84,9 +90,50 @@ static void send_path(struct httpd_request *r, const char *path)
         send_all(r, fd);
 }
 
+static bool has_options(const struct httpd_request *r)
+{
+    static const char *const options[] = {"sinceTime", "untilTime", "tailLines", "boot", "pattern"};
+    for (size_t i = 0; i < ARRAY_LEN(options); i++)
+        if (httpd_query(r, options[i]))
+            return true;
+    return false;
+}
+
+static bool is_in_journal(const char *service)
+{
+    cleanup_free char *unit = mem_printf("--unit=%s", service);
+    cleanup_buf struct buf last = {0};
+    const struct child_command command = {.argv = ARGV("journalctl", "--quiet", "--lines=1", unit),
+                                          .timeout_ms = QUERY_TIMEOUT_MS,
+                                          .out.buffer = &last};
+    return child_run(&command, NULL) == 0 && last.len;
+}
+
+/* The file of a service that does not log to the journal, or NULL. */
+static const char *find_log_file(struct arena *a, const char *service)
+{
+    const char *paths[] = {service, arena_printf(a, "%s.log", service),
+                           arena_printf(a, "%s/%s.log", service, service)};
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        cleanup_close int fd = open_log(paths[i]);
+        struct stat st;
+        if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
+            return is_in_journal(service) ? NULL : paths[i];
+    }
+    return NULL;
+}
+
+static void send_queried_path(struct httpd_request *r, const char *path)
+{
+    if (has_options(r))
+        refuse(r, 400, "query: cannot specify file with options");
+    else
+        send_path(r, path);
+}
+
 struct command {
     struct arena arena;
-    const char *words[SERVICES_MAX + 12];
+    const char *words[2 * SERVICES_MAX + 12];
     size_t count;
 };
 
@@ -129,6 +176,8 @@ static const char *build_command(const struct httpd_request *r, const char *cons
         if (!len || services[i][len] || len > SERVICE_NAME_MAX)
             return "query: must be the name of a service, or a path that begins with /";
         add_option(c, "--unit=", services[i]);
+        if (one_of(services[i], "kubelet,containerd"))
+            add_option(c, "--unit=skiff-", services[i]);
     }
     if (!add_time(c, "--since=", httpd_query(r, "sinceTime")) ||
         !add_time(c, "--until=", httpd_query(r, "untilTime")))
@@ -189,19 +238,24 @@ void node_logs_serve(struct httpd_request *r, bool allow_queries)
 {
     const char *queries[SERVICES_MAX], *path = httpd_path(r) + strlen("/logs");
     size_t count = httpd_query_all(r, "query", queries, SERVICES_MAX);
-    if (!count) {
+    if (!count && allow_queries && has_options(r)) {
+        refuse(r, 400, "query: Required value: cannot be empty with options");
+    } else if (!count) {
         send_path(r, path);
     } else if (!allow_queries) {
         refuse(r, 403, "log queries are off on this node; enableSystemLogQuery turns them on");
     } else if (count > SERVICES_MAX || path[strspn(path, "/")]) {
         refuse(r, 400, "a query takes at most 4 services, and no path after /logs/");
     } else if (count == 1 && strchr(queries[0], '/')) {
-        send_path(r, queries[0]);
+        send_queried_path(r, queries[0]);
     } else {
         struct command command = {0};
         const char *wrong = build_command(r, queries, count, &command);
+        const char *file = !wrong && count == 1 ? find_log_file(&command.arena, queries[0]) : NULL;
         if (wrong)
             refuse(r, 400, wrong);
+        else if (file)
+            send_queried_path(r, file);
         else
             send_output(r, command.words);
         arena_free(&command.arena);

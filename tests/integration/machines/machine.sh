@@ -67,6 +67,7 @@ check_output "the store has no capability but that for reserved disk blocks" '^C
 check_output "the components log to the journal" 'skiff-kubelet\[[0-9]+\]' on Edge journalctl -u skiff-kubelet
 check_output "the Node has the kubelet's providerID" '^test://edge$' k get node edge -o 'jsonpath={.spec.providerID}'
 journal() { k get --raw "/api/v1/nodes/edge/proxy/logs/?query=$1"; }
+check_output "a query for the kubelet finds Skiff's" 'skiff-kubelet\[[0-9]+\]' journal kubelet
 on Edge systemd-run --quiet --wait --unit talker sh -c 'echo said one; echo said two; echo said three; until journalctl -u talker | grep -q "said thre[e]$"; do sleep 0.1; done'
 said() { journal "talker&$1" | sed -nE 's/.*: said (\w+)$/\1/p' | xargs; }
 comes_to "a query of the node's logs reads a service's journal" '^one two three$' said boot=0
