@@ -43,6 +43,8 @@ struct kubelet {
     char *image_dir;                /* on the runtime's file system of images; NULL: not known */
     char *allowed_sysctls;          /* "kernel.msg*,...", or NULL */
     struct credential_providers *credential_providers; /* NULL: none */
+    struct pull_records *pull_records;                 /* NULL: any pod may use any image */
+    int64_t max_restart_delay_ms;                      /* 0: the default */
     struct rates *rates;                               /* of processor time; NULL: not kept */
 
     struct node_agent *agent;                                 /* NULL until it runs */

@@ -36,9 +36,13 @@ struct credential_providers *credential_providers_load(const char *config, const
 struct credential_providers *credential_providers_parse(const char *text, size_t len,
                                                         const char *bin_dir, struct error **err);
 void credential_providers_free(struct credential_providers *p);
+/* Does one of the plug-ins for this image have tokenAttributes? */
+bool credential_providers_use_account(const struct credential_providers *p, const char *image);
+struct provider_account;
 /* Asks the plug-ins that are for this image, or their cache. What fails is logged. Blocks. NULL
- * providers: none. */
+ * providers: none. With `who`, only those with tokenAttributes are asked; with NULL, the others. */
 void credentials_from_providers(struct credentials *c, struct arena *a,
-                                struct credential_providers *p, const char *image);
+                                struct credential_providers *p, const char *image,
+                                const struct provider_account *who);
 void credential_add(struct credentials *c, struct arena *a, const char *username,
                     const char *password, const char *token);

@@ -12,12 +12,14 @@
 #include "common/base/timefmt.h"
 #include "common/json/yaml.h"
 #include "kubelet/credential/credential.h"
+#include "kubelet/credential/provider_account.h"
 
 enum { TIMEOUT_MS = 60000, ANSWER_MAX = 1 << 20, CACHE_MAX = 256 };
 static const char group[] = "credentialprovider.kubelet.k8s.io/";
 
 struct cached {
-    char *provider, *key;
+    char *provider; /* its name, and the ServiceAccount or token that it was given */
+    char *key;
     int64_t until_ms;
     cJSON *auth; /* the answer's map */
 };
@@ -30,6 +32,12 @@ struct credential_providers {
 };
 
 /* --- configuration --- */
+
+static const cJSON *token_attributes(const cJSON *provider)
+{
+    const cJSON *attributes = json_get(provider, "tokenAttributes");
+    return cJSON_IsNull(attributes) ? NULL : attributes;
+}
 
 static bool check_provider(const cJSON *p, struct error **err)
 {
@@ -58,7 +66,7 @@ static bool check_provider(const cJSON *p, struct error **err)
         error_setf(err, "providers.defaultCacheDuration: Required value: a duration, for %s", name);
         return false;
     }
-    return true;
+    return !token_attributes(p) || provider_account_check(token_attributes(p), err);
 }
 
 struct credential_providers *credential_providers_parse(const char *text, size_t len,
@@ -154,13 +162,12 @@ static const char **arguments(const cJSON *provider, const char *program, struct
 }
 
 static cJSON *exec_provider(struct credential_providers *p, const cJSON *provider,
-                            const char *image, struct error **err)
+                            const char *image, cJSON *request, struct error **err)
 {
     cleanup_arena struct arena a = {0};
     const char *name = json_str_or(provider, "name", ""),
                *version = json_str_or(provider, "apiVersion", "");
     char *program = arena_printf(&a, "%s/%s", p->bin_dir, name);
-    cleanup_json cJSON *request = cJSON_CreateObject();
     json_set_str(request, "apiVersion", version);
     json_set_str(request, "kind", "CredentialProviderRequest");
     json_set_str(request, "image", image);
@@ -217,7 +224,7 @@ static cJSON *from_cache(struct credential_providers *p, const char *provider,
 }
 
 static void into_cache(struct credential_providers *p, const cJSON *provider, const cJSON *response,
-                       const char *repository, const char *image)
+                       const char *scoped_name, const char *repository, const char *image)
 {
     int64_t ms = 0;
     const char *text = json_str(response, "cacheDuration");
@@ -233,7 +240,7 @@ static void into_cache(struct credential_providers *p, const cJSON *provider, co
     pthread_mutex_lock(&p->lock);
     struct cached *c = &p->cache[p->next++ % CACHE_MAX];
     cached_clear(c);
-    *c = (struct cached){mem_strdup(json_str_or(provider, "name", "")), mem_strdup(key),
+    *c = (struct cached){mem_strdup(scoped_name), mem_strdup(key),
                          time_monotonic_ms() + ms, json_dup(json_get(response, "auth"))};
     pthread_mutex_unlock(&p->lock);
 }
@@ -249,8 +256,36 @@ static bool is_for(const cJSON *provider, const char *repository)
     return false;
 }
 
+/* Returns the response's `auth`, or NULL. */
+static cJSON *ask_provider(struct credential_providers *p, const cJSON *provider, const char *repository,
+                           const char *image, const struct provider_account *who, struct error **err)
+{
+    cleanup_json cJSON *request = cJSON_CreateObject();
+    cleanup_free char *scope = who ? provider_account_add(who, token_attributes(provider), request, err) : mem_strdup("");
+    if (!scope)
+        return NULL;
+    cleanup_free char *scoped_name = mem_printf("%s/%s", json_str_or(provider, "name", ""), scope);
+    cJSON *auth = from_cache(p, scoped_name, repository, image);
+    cleanup_json cJSON *response = auth ? NULL : exec_provider(p, provider, image, request, err);
+    if (!response)
+        return auth;
+    into_cache(p, provider, response, scoped_name, repository, image);
+    return json_dup(json_get(response, "auth"));
+}
+
+bool credential_providers_use_account(const struct credential_providers *p, const char *image)
+{
+    cleanup_arena struct arena a = {0};
+    const cJSON *providers = p ? json_get(p->config, "providers") : NULL, *provider;
+    cJSON_ArrayForEach (provider, providers)
+        if (token_attributes(provider) && is_for(provider, credential_repository(&a, image)))
+            return true;
+    return false;
+}
+
 void credentials_from_providers(struct credentials *c, struct arena *a,
-                                struct credential_providers *p, const char *image)
+                                struct credential_providers *p, const char *image,
+                                const struct provider_account *who)
 {
     if (!p)
         return;
@@ -258,21 +293,13 @@ void credentials_from_providers(struct credentials *c, struct arena *a,
     const cJSON *provider, *e;
     cJSON_ArrayForEach(provider, json_get(p->config, "providers"))
     {
-        if (!is_for(provider, repository))
+        if (!is_for(provider, repository) || !who != !token_attributes(provider))
             continue;
-        cleanup_json cJSON *auth =
-            from_cache(p, json_str_or(provider, "name", ""), repository, image);
-        if (!auth) {
-            cleanup_error struct error *failure = NULL;
-            cleanup_json cJSON *response = exec_provider(p, provider, image, &failure);
-            if (!response) {
-                log_error("Failed getting credential from external registry credential provider",
-                          "err", error_message(failure));
-                continue;
-            }
-            into_cache(p, provider, response, repository, image);
-            auth = json_dup(json_get(response, "auth"));
-        }
+        cleanup_error struct error *failure = NULL;
+        cleanup_json cJSON *auth = ask_provider(p, provider, repository, image, who, &failure);
+        if (failure)
+            log_error("Failed getting credential from external registry credential provider",
+                      "err", error_message(failure));
         cJSON_ArrayForEach(e, auth)
         {
             const char *user = json_str(e, "username"), *password = json_str(e, "password");

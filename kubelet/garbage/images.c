@@ -11,6 +11,7 @@
 #include "kubelet/garbage/garbage.h"
 #include "kubelet/garbage/pinned.h"
 #include "kubelet/node/node.h"
+#include "kubelet/credential/pull_records.h"
 
 /* What is known of images beyond what the runtime tells. */
 static struct {
@@ -157,6 +158,7 @@ static int64_t remove_images(struct kubelet *k, const size_t *which, size_t coun
         const struct image_seen *m = &seen.items[which[i]];
         cleanup_error struct error *failure = NULL;
         if (cri_remove_image(&k->cri, m->id, &failure)) {
+            pull_records_remove(k->pull_records, m->id);
             freed += m->size;
             log_info("Removed an image that no container uses", "image", m->id);
         } else {

@@ -7,7 +7,8 @@
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
 #include "common/pod/image_name.h"
-#include "kubelet/credential/credential.h"
+#include "kubelet/credential/provider_account.h"
+#include "kubelet/credential/pull_records.h"
 #include "kubelet/cri/bundled_images.h"
 #include "kubelet/pod/pod.h"
 #include <string.h>
@@ -22,18 +23,48 @@ static char *with_tag(const char *image)
 
 /* --- credentials --- */
 
-/* All that are for this image: of the pod, of the plug-ins, of the node. */
-static void find_credentials(struct pod *p, const cJSON *pod, const char *image, struct arena *a, struct credentials *out)
+/* The credentials for an image. The first `secret_count` are the pod's own. */
+struct keyring {
+    struct arena arena;
+    struct credentials credentials;
+    struct pull_secret *secrets;
+    size_t secret_count;
+    bool api_is_down; /* so a Secret may be missing */
+};
+
+static void keyring_clear(struct keyring *keys)
+{
+    arena_free(&keys->arena);
+    free(keys->secrets);
+}
+#define cleanup_keyring __attribute__((cleanup(keyring_clear)))
+
+/* The credentials that were added last come from this Secret or ServiceAccount. */
+static void set_owner(struct keyring *keys, const struct kube_object *owner, bool is_secret)
+{
+    for (size_t i = keys->secret_count; i < keys->credentials.count; keys->secret_count = ++i) {
+        ARRAY_GROW(keys->secrets, i);
+        keys->secrets[i] = (struct pull_secret){arena_strdup(&keys->arena, owner->uid), is_secret ? keys->credentials.items[i] : NULL};
+    }
+}
+
+static bool is_outage(const struct error *failure)
+{
+    return failure && (failure->code == 0 || failure->code >= 500);
+}
+
+static void add_pod_credentials(struct pod *p, const cJSON *pod, const char *image, int64_t max_age_ms, struct keyring *keys)
 {
     struct kubelet *k = p->kubelet;
-    const char *repository = credential_repository(a, image);
+    const char *repository = credential_repository(&keys->arena, image);
     const cJSON *e;
     cJSON_ArrayForEach(e, json_path(pod, "spec.imagePullSecrets"))
     {
         const char *name = json_str(e, "name"), *ns = json_str_or(pod, "metadata.namespace", "");
         cleanup_error struct error *failure = NULL;
         cleanup_object struct kube_object *secret =
-            name ? object_cache_get(k->objects, "secrets", ns, name, 0, &failure) : NULL;
+            name ? object_cache_get(k->objects, "secrets", ns, name, max_age_ms, &failure) : NULL;
+        keys->api_is_down |= is_outage(failure);
         if (failure)
             kubelet_event(k, pod, NULL, "Warning", "FailedToRetrieveImagePullSecret",
                           "Unable to retrieve some image pull secrets (%s); attempting to pull the image may not succeed.",
@@ -43,10 +74,39 @@ static void find_credentials(struct pod *p, const cJSON *pod, const char *image,
         if (!text)
             text = json_map_str(data, ".dockercfg");
         cleanup_buf struct buf config = {0};
-        if (text && buf_add_base64_decoded(&config, text, strlen(text)))
-            credentials_from_docker_config(out, a, buf_str(&config), config.len, repository);
+        if (!text || !buf_add_base64_decoded(&config, text, strlen(text)))
+            continue;
+        credentials_from_docker_config(&keys->credentials, &keys->arena, buf_str(&config), config.len, repository);
+        set_owner(keys, secret, true);
     }
-    credentials_from_providers(out, a, k->credential_providers, image);
+}
+
+/* The pod's ServiceAccount, if a credential provider for the image uses it. */
+static struct kube_object *account_for_image(struct kubelet *k, const cJSON *pod, const char *image, struct error **err)
+{
+    const char *name = json_str_or(pod, "spec.serviceAccountName", "");
+    if (!*name || !credential_providers_use_account(k->credential_providers, image))
+        return NULL;
+    return object_cache_get(k->objects, "serviceaccounts", json_str_or(pod, "metadata.namespace", ""), name, 0, err);
+}
+
+static void add_account_credentials(struct kubelet *k, const cJSON *pod, const char *image, struct keyring *keys)
+{
+    cleanup_error struct error *failure = NULL;
+    cleanup_object struct kube_object *account = account_for_image(k, pod, image, &failure);
+    const struct provider_account who = {&k->api, pod, account ? account->json : NULL};
+    if (failure)
+        log_error("Could not read a ServiceAccount for a credential provider", "image", image, "err", error_message(failure));
+    else
+        credentials_from_providers(&keys->credentials, &keys->arena, k->credential_providers, image, &who);
+    if (account)
+        set_owner(keys, account, false);
+}
+
+static void add_node_credentials(struct kubelet *k, const char *image, struct arena *a, struct credentials *out)
+{
+    const char *repository = credential_repository(a, image);
+    credentials_from_providers(out, a, k->credential_providers, image, NULL);
     cleanup_free char *path = mem_printf("%s/config.json", k->root_dir ? k->root_dir : "");
     cleanup_buf struct buf own = {0};
     if (buf_read_file(&own, path, NULL))
@@ -132,10 +192,15 @@ static char *explain_failure(const char *error)
 /* Returns the image's ID, which the caller frees. */
 static char *pull_from_registry(struct pod *p, const cJSON *pod, const char *image, struct error **err)
 {
-    cleanup_arena struct arena a = {0};
-    struct credentials credentials = {0};
-    find_credentials(p, pod, image, &a, &credentials);
-    cri_sandbox_config *sandbox = translate_sandbox(&a, &p->kubelet->translate, pod, 0, "");
+    struct kubelet *k = p->kubelet;
+    cleanup_keyring struct keyring keys = {0};
+    add_pod_credentials(p, pod, image, 0, &keys);
+    add_account_credentials(k, pod, image, &keys);
+    add_node_credentials(k, image, &keys.arena, &keys.credentials);
+    const struct credentials credentials = keys.credentials;
+    if (keys.secret_count && !pull_records_begin(k->pull_records, image, err))
+        return NULL;
+    cri_sandbox_config *sandbox = translate_sandbox(&keys.arena, &k->translate, pod, 0, "");
     struct error *failure = NULL;
     char *ref = NULL;
     bool ok = false;
@@ -146,6 +211,13 @@ static char *pull_from_registry(struct pod *p, const cJSON *pod, const char *ima
         cri_auth *auth = credentials.count ? credentials.items[tries] : NULL;
         ok = cri_pull_image(&p->kubelet->cri, image, auth, sandbox, &ref, &failure);
     } while (!ok && ++tries < credentials.count);
+    if (ok && k->pull_records) {
+        cleanup_free char *id = NULL; /* CRI-O answers a pull with a digest instead */
+        cri_image_status(&k->cri, ref, &id, NULL);
+        pull_records_add(k->pull_records, image, id ? id : ref, tries < keys.secret_count ? &keys.secrets[tries] : NULL);
+    }
+    if (keys.secret_count)
+        pull_records_end(k->pull_records, image);
     if (!ok)
         error_move(err, failure);
     return ref;
@@ -239,6 +311,28 @@ static bool backing_off(struct pod *p, const struct kube_object *o, struct image
     return active;
 }
 
+/* May the pod use an image that is on the node, without asking the registry? */
+static bool may_use_image(struct pod *p, const cJSON *pod, const struct user *u, const char *image, const char *id)
+{
+    enum { SECRET_AGE_MS = 10000 };
+    struct pull_records *records = p->kubelet->pull_records;
+    if (pull_records_allow(records, image, id, NULL) || (offline_is_active() && pod_has_run(pod)))
+        return true;
+    cleanup_keyring struct keyring keys = {0};
+    add_pod_credentials(p, pod, image, SECRET_AGE_MS, &keys);
+    for (size_t i = 0; i < keys.secret_count; i++)
+        if (pull_records_allow(records, image, id, &keys.secrets[i]))
+            return true;
+    cleanup_error struct error *failure = NULL;
+    cleanup_object struct kube_object *account = account_for_image(p->kubelet, pod, image, &failure);
+    if (account && pull_records_allow(records, image, id, &(struct pull_secret){account->uid, NULL}))
+        return true;
+    /* Containers must restart while the API is down. */
+    const struct runtime_container *last = u->container ? pod_instance(p, u->container, NULL) : NULL;
+    return (keys.api_is_down || is_outage(failure)) && last &&
+           last->hash == container_hash(pod_find_container(pod, u->container, NULL));
+}
+
 static bool ensure_image(struct pod *p, const struct kube_object *o, const struct user *u,
                          const char *shown, const char *policy)
 {
@@ -268,7 +362,7 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
             pod_wake_after(p, 2000);
             return false;
         }
-        if (ref) {
+        if (ref && (bundled || may_use_image(p, o->json, u, image, ref))) {
             pthread_mutex_lock(&p->lock);
             set_found(s, ref);
             pthread_mutex_unlock(&p->lock);

@@ -5,7 +5,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include "common/base/mem.h"
-#include "kubelet/credential/credential.h"
+#include "common/linux/remove_tree.h"
+#include "kubelet/credential/pull_records.h"
 #include "tests/unit/suite.h"
 
 START_TEST(test_repository)
@@ -96,7 +97,7 @@ static size_t ask(struct credential_providers *p, const char *image)
 {
     cleanup_arena struct arena a = {0};
     struct credentials c = {0};
-    credentials_from_providers(&c, &a, p, image);
+    credentials_from_providers(&c, &a, p, image, NULL);
     if (c.count)
         ck_assert_str_eq(c.items[0]->username, "u");
     return c.count;
@@ -171,6 +172,31 @@ START_TEST(test_provider_config)
 }
 END_TEST
 
+START_TEST(test_interrupted_pull)
+{
+    static struct pull_records *volatile before, *volatile after; /* they last as long as a kubelet */
+    static const struct pull_policy policy;
+    const struct pull_secret owner = {"owner", NULL}, other = {"other", NULL};
+    char dir[] = "/tmp/pull-records-XXXXXX";
+    ck_assert_ptr_nonnull(mkdtemp(dir));
+    before = pull_records_load(dir, &policy, NULL);
+    ck_assert(pull_records_allow(before, "a.io/app:1", "id", NULL));
+    ck_assert(pull_records_begin(before, "a.io/app:1", NULL));
+    ck_assert(!pull_records_allow(before, "a.io/app@sha256:00", "id", NULL));
+
+    after = pull_records_load(dir, &policy, NULL);
+    ck_assert(pull_records_begin(after, "a.io/app:1", NULL));
+    pull_records_end(after, "a.io/app:1"); /* a failed pull changes nothing */
+    ck_assert(!pull_records_allow(after, "a.io/app:1", "id", &owner));
+    pull_records_add(after, "a.io/app:1", "id", &owner);
+    ck_assert(pull_records_allow(after, "a.io/app:1", "id", &owner));
+    ck_assert(!pull_records_allow(after, "a.io/app:1", "id", &other));
+    pull_records_remove(after, "id");
+    ck_assert(pull_records_allow(after, "a.io/app:1", "id", NULL));
+    ck_assert(remove_tree(dir, NULL));
+}
+END_TEST
+
 int main(void)
 {
     signal(SIGPIPE, SIG_IGN); /* as every component does */
@@ -181,6 +207,7 @@ int main(void)
     tcase_add_test(t, test_docker_config);
     tcase_add_test(t, test_provider);
     tcase_add_test(t, test_provider_config);
+    tcase_add_test(t, test_interrupted_pull);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
