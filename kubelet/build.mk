@@ -2,6 +2,7 @@
 KUBELET_PROTOS := kubelet/cri/containerd_events kubelet/cri/containerd_snapshots \
 	kubelet/cri/containerd_tasks kubelet/csi/csi kubelet/csi/registration kubelet/dra/dra \
 	kubelet/devices/devices
+KUBELET_PROTOS += kubelet/server/pods_api
 GENHDR_kubelet := $(GENHDR_cri-client) $(KUBELET_PROTOS:%=$(BUILD)/gen/%.pb-c.h)
 GENOBJ_kubelet := $(KUBELET_PROTOS:%=$(BUILD)/obj/gen/%.pb-c.o)
 
@@ -11,3 +12,10 @@ $(BUILD)/gen/kubelet/%.pb-c.h: kubelet/%.proto
 $(BUILD)/obj/gen/kubelet/%.pb-c.o: $(BUILD)/gen/kubelet/%.pb-c.h
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS_all) $(CFLAGS_kubelet) -c $(<:.h=.c) -o $@
+
+# The protobuf numbers of a Pod's fields, for the Pods API.
+POD_FIELDS := $(BUILD)/gen/kubelet/pod_fields.inc
+$(BUILD)/obj/kubelet/server/pod_protobuf.o: $(POD_FIELDS)
+$(POD_FIELDS): kubelet/tools/pod-fields.awk apiserver/schema/core-v1.schema apiserver/schema/meta-v1.schema
+	@mkdir -p $(@D)
+	awk -f $^ >$@.$$$$ && mv -f $@.$$$$ $@

@@ -1,13 +1,14 @@
 /* The kubelet listens on the socket itself and hands each connection to gRPC. So gRPC's server and
  * its polling thread exist only on nodes where a client has connected, and the others do not pay
- * for them. */
+ * for them. One thread accepts the connections of all sockets. */
 #include "kubelet/cri/rpc_server.h"
 #include <grpc/byte_buffer.h>
 #include <grpc/byte_buffer_reader.h>
 #include <grpc/grpc.h>
 #include <grpc/grpc_posix.h>
 #include <grpc/grpc_security.h>
-#include <poll.h>
+#include <stdatomic.h>
+#include <sys/epoll.h>
 #include "common/http/httpd.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -16,33 +17,102 @@
 #include "cri-client/rpc_message.h"
 
 enum { CLIENT_TIMEOUT_MS = 5000 }; /* a slower client's call is cancelled, for the others' sake */
+enum { STREAMS_MAX = 64 };
 
 struct rpc_server {
     int listener;
     const struct rpc_method *methods;
+    const struct rpc_streaming_method *streaming; /* may be NULL */
+    atomic_int stream_count;
     void *userdata;
     grpc_server *grpc;
     grpc_server_credentials *credentials;
     grpc_completion_queue *queue;
 };
 
-static grpc_event wait_for_event(struct rpc_server *s)
+/* One call, unary or not. It has a queue of its own, so that any thread can answer it. */
+struct rpc_response_stream {
+    struct rpc_server *server;
+    grpc_call *call;
+    grpc_completion_queue *queue;
+    int cancelled;
+    bool is_closed;
+};
+
+static grpc_event wait_for(struct rpc_response_stream *c, void *tag, int64_t timeout_ms)
 {
-    return grpc_completion_queue_next(s->queue, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
+    gpr_timespec deadline =
+        gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_millis(timeout_ms, GPR_TIMESPAN));
+    return grpc_completion_queue_pluck(c->queue, tag, deadline, NULL);
 }
 
-static bool run_batch(struct rpc_server *s, grpc_call *call, const grpc_op *ops, size_t count)
+static bool wait_or_cancel(struct rpc_response_stream *c, void *tag)
 {
-    if (grpc_call_start_batch(call, ops, count, s, NULL) != GRPC_CALL_OK)
-        return false;
-    gpr_timespec deadline = gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
-                                         gpr_time_from_millis(CLIENT_TIMEOUT_MS, GPR_TIMESPAN));
-    grpc_event event = grpc_completion_queue_next(s->queue, deadline, NULL);
+    grpc_event event = wait_for(c, tag, CLIENT_TIMEOUT_MS);
     if (event.type != GRPC_QUEUE_TIMEOUT)
         return event.success;
-    grpc_call_cancel(call, NULL);
-    wait_for_event(s);
+    grpc_call_cancel(c->call, NULL);
+    grpc_completion_queue_pluck(c->queue, tag, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
     return false;
+}
+
+static bool run_operation(struct rpc_response_stream *c, grpc_op op)
+{
+    return grpc_call_start_batch(c->call, &op, 1, c, NULL) == GRPC_CALL_OK && wait_or_cancel(c, c);
+}
+
+static void send_bytes(struct rpc_response_stream *c, const struct buf *bytes)
+{
+    grpc_slice body = grpc_slice_from_copied_buffer(buf_str(bytes), bytes->len);
+    grpc_byte_buffer *sent = grpc_raw_byte_buffer_create(&body, 1);
+    run_operation(c, (grpc_op){.op = GRPC_OP_SEND_MESSAGE, .data.send_message.send_message = sent});
+    grpc_byte_buffer_destroy(sent);
+    grpc_slice_unref(body);
+}
+
+bool rpc_response_is_open(struct rpc_response_stream *stream)
+{
+    if (!stream->is_closed)
+        stream->is_closed = wait_for(stream, &stream->cancelled, 0).type != GRPC_QUEUE_TIMEOUT;
+    return !stream->is_closed;
+}
+
+void rpc_response_send(struct rpc_response_stream *stream, const ProtobufCMessage *message)
+{
+    cleanup_buf struct buf bytes = {0};
+    rpc_pack(message, &bytes);
+    if (rpc_response_is_open(stream))
+        send_bytes(stream, &bytes);
+}
+
+static void free_call(struct rpc_response_stream *c)
+{
+    if (c->call)
+        grpc_call_unref(c->call);
+    grpc_completion_queue_destroy(c->queue);
+    free(c);
+}
+
+/* Frees the call. */
+static void finish_call(struct rpc_response_stream *c, grpc_status_code status,
+                        const struct error *failure)
+{
+    grpc_slice details = grpc_slice_from_copied_string(failure ? error_message(failure) : "");
+    run_operation(c, (grpc_op){.op = GRPC_OP_SEND_STATUS_FROM_SERVER,
+                               .data.send_status_from_server = {.status = status,
+                                                                .status_details = &details}});
+    grpc_slice_unref(details);
+    if (!c->is_closed)
+        wait_or_cancel(c, &c->cancelled);
+    free_call(c);
+}
+
+static grpc_status_code status_of(const struct error *failure)
+{
+    int code = failure ? failure->code : 0;
+    return code == 404   ? GRPC_STATUS_NOT_FOUND
+           : code == 412 ? GRPC_STATUS_FAILED_PRECONDITION
+                         : GRPC_STATUS_UNKNOWN;
 }
 
 static ProtobufCMessage *unpack(grpc_byte_buffer *bytes, const ProtobufCMessageDescriptor *type)
@@ -73,58 +143,77 @@ static grpc_status_code dispatch(const struct rpc_server *s, grpc_slice name,
         error_setf(err, "the request is malformed");
         return GRPC_STATUS_INVALID_ARGUMENT;
     }
-    return m->handle(s->userdata, request, response, err) ? GRPC_STATUS_OK : GRPC_STATUS_UNKNOWN;
+    return m->handle(s->userdata, request, response, err) ? GRPC_STATUS_OK : status_of(*err);
 }
 
-static void answer_call(struct rpc_server *s, grpc_call *call, grpc_slice method)
+static void *run_stream(void *call)
 {
-    grpc_byte_buffer *received = NULL;
-    const grpc_op receive = {.op = GRPC_OP_RECV_MESSAGE,
-                             .data.recv_message.recv_message = &received};
-    if (!run_batch(s, call, &receive, 1)) {
-        grpc_byte_buffer_destroy(received);
-        return;
-    }
-    cleanup_buf struct buf response = {0};
+    struct rpc_response_stream *c = call;
+    struct rpc_server *s = c->server;
     cleanup_error struct error *failure = NULL;
-    grpc_status_code status = dispatch(s, method, received, &response, &failure);
-    grpc_slice details = grpc_slice_from_copied_string(failure ? error_message(failure) : "");
-    grpc_slice body = grpc_slice_from_copied_buffer(buf_str(&response), response.len);
-    grpc_byte_buffer *sent = grpc_raw_byte_buffer_create(&body, 1);
-    int cancelled = 0;
-    const grpc_op ops[] = {
-        {.op = GRPC_OP_SEND_INITIAL_METADATA},
-        {.op = GRPC_OP_RECV_CLOSE_ON_SERVER, .data.recv_close_on_server.cancelled = &cancelled},
-        {.op = GRPC_OP_SEND_STATUS_FROM_SERVER,
-         .data.send_status_from_server = {.status = status, .status_details = &details}},
-        {.op = GRPC_OP_SEND_MESSAGE, .data.send_message.send_message = sent},
-    };
-    run_batch(s, call, ops, ARRAY_LEN(ops) - (status != GRPC_STATUS_OK));
-    grpc_byte_buffer_destroy(sent);
+    s->streaming->handle(s->userdata, c, &failure);
+    finish_call(c, failure ? status_of(failure) : GRPC_STATUS_OK, failure);
+    atomic_fetch_sub(&s->stream_count, 1);
+    return NULL;
+}
+
+static void start_stream(struct rpc_response_stream *c)
+{
+    cleanup_error struct error *failure = NULL;
+    if (atomic_fetch_add(&c->server->stream_count, 1) >= STREAMS_MAX)
+        error_setf(&failure, "the kubelet serves at most %d streams", STREAMS_MAX);
+    else if (thread_start_detached(run_stream, c, &failure))
+        return;
+    atomic_fetch_sub(&c->server->stream_count, 1);
+    finish_call(c, GRPC_STATUS_RESOURCE_EXHAUSTED, failure);
+}
+
+/* Takes the call. */
+static void answer_call(struct rpc_response_stream *c, grpc_slice method)
+{
+    const grpc_op closing = {.op = GRPC_OP_RECV_CLOSE_ON_SERVER,
+                             .data.recv_close_on_server.cancelled = &c->cancelled};
+    c->is_closed = grpc_call_start_batch(c->call, &closing, 1, &c->cancelled, NULL) != GRPC_CALL_OK;
+    grpc_byte_buffer *received = NULL;
+    if (!run_operation(c, (grpc_op){.op = GRPC_OP_RECV_MESSAGE,
+                                    .data.recv_message.recv_message = &received}) ||
+        !run_operation(c, (grpc_op){.op = GRPC_OP_SEND_INITIAL_METADATA})) {
+        finish_call(c, GRPC_STATUS_CANCELLED, NULL);
+    } else if (c->server->streaming && !grpc_slice_str_cmp(method, c->server->streaming->name)) {
+        start_stream(c);
+    } else {
+        cleanup_buf struct buf response = {0};
+        cleanup_error struct error *failure = NULL;
+        grpc_status_code status = dispatch(c->server, method, received, &response, &failure);
+        if (status == GRPC_STATUS_OK)
+            send_bytes(c, &response);
+        finish_call(c, status, failure);
+    }
     grpc_byte_buffer_destroy(received);
-    grpc_slice_unref(body);
-    grpc_slice_unref(details);
 }
 
 static void *answer_calls(void *server)
 {
     struct rpc_server *s = server;
-    for (;;) {
-        grpc_call *call = NULL;
+    for (bool is_serving = true; is_serving;) {
+        struct rpc_response_stream *c = mem_alloc(sizeof *c);
+        c->server = s;
+        c->queue = grpc_completion_queue_create_for_pluck(NULL);
         grpc_call_details details;
         grpc_metadata_array headers;
         grpc_call_details_init(&details);
         grpc_metadata_array_init(&headers);
-        if (grpc_server_request_call(s->grpc, &call, &details, &headers, s->queue, s->queue, s) !=
-            GRPC_CALL_OK)
-            return NULL;
-        if (wait_for_event(s).success)
-            answer_call(s, call, details.method);
+        is_serving = grpc_server_request_call(s->grpc, &c->call, &details, &headers, c->queue,
+                                              s->queue, s) == GRPC_CALL_OK;
+        if (is_serving &&
+            grpc_completion_queue_next(s->queue, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL).success)
+            answer_call(c, details.method);
+        else
+            free_call(c);
         grpc_metadata_array_destroy(&headers);
         grpc_call_details_destroy(&details);
-        if (call)
-            grpc_call_unref(call);
     }
+    return NULL;
 }
 
 static void start_grpc(struct rpc_server *s)
@@ -142,11 +231,13 @@ static void start_grpc(struct rpc_server *s)
     }
 }
 
-static void *accept_connections(void *server)
+static void *accept_connections(void *epoll)
 {
-    struct rpc_server *s = server;
     for (;;) {
-        poll(&(struct pollfd){.fd = s->listener, .events = POLLIN}, 1, -1);
+        struct epoll_event event;
+        if (epoll_wait(*(const int *)epoll, &event, 1, -1) != 1)
+            continue;
+        struct rpc_server *s = event.data.ptr;
         int fd = accept4(s->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd < 0) {
             time_sleep_ms(100); /* the process may be out of descriptors */
@@ -159,16 +250,38 @@ static void *accept_connections(void *server)
     return NULL;
 }
 
+/* Only the main thread calls this. */
+static bool watch_listener(struct rpc_server *s, struct error **err)
+{
+    static int epoll = -1;
+    bool is_first = epoll < 0;
+    if (is_first)
+        epoll = epoll_create1(EPOLL_CLOEXEC);
+    struct epoll_event event = {.events = EPOLLIN, .data.ptr = s};
+    if (epoll >= 0 && epoll_ctl(epoll, EPOLL_CTL_ADD, s->listener, &event) == 0)
+        return !is_first || thread_start_detached(accept_connections, &epoll, err);
+    error_set_errno(err, errno, "wait for connections");
+    return false;
+}
+
 bool rpc_serve(const char *path, const struct rpc_method *methods, void *userdata,
                struct error **err)
+{
+    return rpc_serve_streaming(path, methods, NULL, userdata, err);
+}
+
+bool rpc_serve_streaming(const char *path, const struct rpc_method *methods,
+                         const struct rpc_streaming_method *streaming, void *userdata,
+                         struct error **err)
 {
     cleanup_free char *address = mem_printf("unix://%s", path);
     int port, listener = httpd_listen(address, &port, err);
     if (listener < 0)
         return false;
     struct rpc_server *s = mem_alloc(sizeof *s);
-    *s = (struct rpc_server){.listener = listener, .methods = methods, .userdata = userdata};
-    if (thread_start_detached(accept_connections, s, err))
+    *s = (struct rpc_server){
+        .listener = listener, .methods = methods, .streaming = streaming, .userdata = userdata};
+    if (watch_listener(s, err))
         return true;
     close(listener);
     free(s);

@@ -18,6 +18,7 @@
 #include "kubelet/pod/static.h"
 #include "kubelet/dra/claims.h"
 #include "kubelet/devices/allocations.h"
+#include "kubelet/pod/changes.h"
 #include <dirent.h>
 #include <string.h>
 #include <unistd.h>
@@ -212,6 +213,7 @@ void pods_forget(struct pod *p)
     k->pod_count -= found;
     pthread_mutex_unlock(&k->lock);
     if (found) {
+        pod_changes_announce();
         volume_tokens_forget(p->uid);
         pod_unref(p);
         pods_weigh(k);

@@ -117,6 +117,7 @@ struct pod {
 
     cJSON *status; /* as computed last; owned */
     bool status_dirty, status_busy;
+    uint64_t change; /* of its last sync: changes.h */
     int status_failures;
     char *status_sent;    /* JSON text of what the API took from us ... */
     char *status_sent_at; /* ... and the resourceVersion that came of it */

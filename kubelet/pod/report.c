@@ -14,6 +14,7 @@
 #include "kubelet/pod/static.h"
 #include "kubelet/pod/runtime_handler.h"
 #include "common/pod/status.h"
+#include "kubelet/pod/changes.h"
 #include <string.h>
 
 static void send_pod_status(void *arg);
@@ -186,6 +187,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
     bool delete = p->delete_ready && !p->removed && !p->is_static && json_str(o->json, "metadata.deletionTimestamp");
     if (delete || (p->status && !status_is_reported(api_status, p->status) && !(shown && was_taken(p, shown))))
         p->status_dirty = true;
+    p->change = pod_changes_announce();
     pthread_mutex_unlock(&p->lock);
     schedule(p);
 }
