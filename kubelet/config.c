@@ -24,6 +24,8 @@ static const struct config_field fields[] = {
     {"containerLogMonitorInterval", "container-log-monitor-interval", CONFIG_DURATION, true},
     {"containerRuntimeEndpoint", "container-runtime-endpoint", CONFIG_TEXT, false},
     {"cpuManagerPolicy", "cpu-manager-policy", CONFIG_TEXT, false},
+    {"crashLoopBackOff.maxContainerRestartPeriod", "max-container-restart-period", CONFIG_DURATION,
+     false},
     {"enableDebuggingHandlers", "enable-debugging-handlers", CONFIG_BOOL, true},
     {"enableSystemLogHandler", "enable-system-log-handler", CONFIG_BOOL, true},
     {"enableSystemLogQuery", "enable-system-log-query", CONFIG_BOOL, true},
@@ -34,6 +36,7 @@ static const struct config_field fields[] = {
      false},
     {"evictionSoft", "eviction-soft", CONFIG_THRESHOLDS, false},
     {"evictionSoftGracePeriod", "eviction-soft-grace-period", CONFIG_AMOUNTS, false},
+    {"failCgroupV1", "fail-cgroupv1", CONFIG_BOOL, true},
     {"featureGates", "feature-gates", CONFIG_GATES, false},
     {"healthzBindAddress", "healthz-bind-address", CONFIG_TEXT, false},
     {"healthzPort", "healthz-port", CONFIG_INT32, true},
@@ -41,6 +44,8 @@ static const struct config_field fields[] = {
     {"imageGCLowThresholdPercent", "image-gc-low-threshold", CONFIG_INT32, true},
     {"imageMaximumGCAge", "image-maximum-gc-age", CONFIG_DURATION, false},
     {"imageMinimumGCAge", "minimum-image-ttl-duration", CONFIG_DURATION, false},
+    {"imagePullCredentialsVerificationPolicy", "image-pull-credentials-verification-policy",
+     CONFIG_TEXT, false},
     {"kubeReserved", "kube-reserved", CONFIG_AMOUNTS, false},
     {"maxParallelImagePulls", "max-parallel-image-pulls", CONFIG_INT32, false},
     {"maxPods", "max-pods", CONFIG_INT32, false},
@@ -52,6 +57,8 @@ static const struct config_field fields[] = {
     {"podPidsLimit", "pod-max-pids", CONFIG_INT64, true},
     {"podsPerCore", "pods-per-core", CONFIG_INT32, false},
     {"port", "port", CONFIG_INT32, false},
+    {"preloadedImagesVerificationAllowlist", "preloaded-images-verification-allowlist", CONFIG_LIST,
+     false},
     {"providerID", "provider-id", CONFIG_TEXT, false},
     {"readOnlyPort", "read-only-port", CONFIG_INT32, false},
     {"registerNode", "register-node", CONFIG_BOOL, true},
@@ -83,18 +90,18 @@ static const char unused[] =
     " apiVersion kind authentication.webhook authorization "
     "configMapAndSecretChangeDetectionStrategy"
     " containerLogMaxWorkers contentType cpuCFSQuota cpuCFSQuotaPeriod"
-    " cpuManagerPolicyOptions cpuManagerReconcilePeriod crashLoopBackOff cgroupsPerQOS"
+    " cpuManagerPolicyOptions cpuManagerReconcilePeriod cgroupsPerQOS defaultPodSysctls"
     " draManagerReconcilePeriod enableContentionProfiling enableControllerAttachDetach"
     " enableDebugFlagsHandler enableProfilingHandler enableServer"
     " enforceNodeAllocatable eventBurst eventRecordQPS"
-    " failCgroupV1 failSwapOn fileCheckFrequency hairpinMode"
-    " httpCheckFrequency imagePullCredentialsVerificationPolicy imageServiceEndpoint"
+    " failSwapOn fileCheckFrequency hairpinMode"
+    " httpCheckFrequency imageServiceEndpoint"
     " iptablesDropBit iptablesMasqueradeBit kernelMemcgNotification kubeAPIBurst kubeAPIQPS"
     " kubeReservedCgroup kubeletCgroups localStorageCapacityIsolation logging"
     " makeIPTablesUtilChains maxOpenFiles memoryManagerPolicy"
     " memoryReservationPolicy memoryThrottlingFactor mergeDefaultEvictionSettings"
     " oomScoreAdj podCIDR podLogsDir"
-    " preloadedImagesVerificationAllowlist protectKernelDefaults qosReserved"
+    " protectKernelDefaults qosReserved"
     " registryBurst registryPullQPS reservedMemory"
     " runOnce runtimeRequestTimeout"
     " showHiddenMetricsForVersion singleProcessOOMKill"
@@ -116,6 +123,8 @@ static const char *const always[] = {
     "true",
     "failSwapOn",
     "false",
+    "memoryReservationPolicy",
+    "\"None\"",
     NULL,
 };
 

@@ -27,6 +27,7 @@
 #include "kubelet/cri/bundled_images.h"
 #include "kubelet/cri/trial_pod.h"
 #include "kubelet/credential/credential.h"
+#include "kubelet/credential/pull_records.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/eviction/eviction.h"
 #include "kubelet/eviction/preview.h"
@@ -49,6 +50,7 @@
 #include "kubelet/node/resource_managers.h"
 #include "kubelet/offline/restart.h"
 #include "kubelet/server/pod_resources.h"
+#include "kubelet/server/pods_api.h"
 #include "kubelet/server/tunnels.h"
 #include <ctype.h>
 #include <string.h>
@@ -80,7 +82,9 @@ static struct {
     char *config_dir;
     bool serialize_pulls, node_logs, node_log_queries, debugging_handlers;
     char *preview;
-    bool try_pod;
+    bool try_pod, fail_cgroup_v1;
+    int64_t max_restart_delay_ms;
+    struct pull_policy pull_policy;
 } flags;
 
 static const struct flag flag_table[] = {
@@ -132,6 +136,9 @@ static const struct flag flag_table[] = {
     {"cgroup-root", FLAG_STRING, &flags.cgroup_root, "Parent cgroup of all pods"},
     {"cgroup-driver", FLAG_STRING, &flags.cgroup_driver,
      "Cgroup driver to use if the runtime does not report one: cgroupfs or systemd"},
+    {"fail-cgroupv1", FLAG_BOOL, &flags.fail_cgroup_v1, "Refuse to start on a machine with cgroup v1"},
+    {"max-container-restart-period", FLAG_DURATION_MS, &flags.max_restart_delay_ms,
+     "Longest back-off between restarts of a container, from 1s to the default of 5m"},
     {"pod-infra-container-image", FLAG_STRING, &flags.pause_image,
      "Sandbox image to protect from garbage collection; the runtime's configuration decides "
      "which one is used"},
@@ -226,6 +233,11 @@ static const struct flag flag_table[] = {
      "CredentialProviderConfig file: which plugins provide credentials for which images"},
     {"image-credential-provider-bin-dir", FLAG_STRING, &flags.provider_bin_dir,
      "Directory of the credential provider plugins"},
+    {"image-pull-credentials-verification-policy", FLAG_STRING, &flags.pull_policy.name,
+     "Which images on the node any pod may use: NeverVerify, NeverVerifyPreloadedImages (the default), "
+     "NeverVerifyAllowlistedImages or AlwaysVerify"},
+    {"preloaded-images-verification-allowlist", FLAG_STRINGS, &flags.pull_policy.allowlist,
+     "Repositories for the policy NeverVerifyAllowlistedImages: registry/name,registry/prefix/*,..."},
     {"seccomp-default", FLAG_BOOL, &flags.seccomp_default,
      "Use the RuntimeDefault seccomp profile for containers that specify none"},
     {"allowed-unsafe-sysctls", FLAG_STRINGS, &flags.allowed_sysctls,
@@ -252,7 +264,7 @@ static const struct flag flag_table[] = {
     FLAGS_MEANINGLESS_EVERYWHERE,
     {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains,"
      "cgroups-per-qos,cpu-cfs-quota,enable-load-reader,enable-server,exit-on-lock-contention,"
-     "experimental-allocatable-ignore-eviction,fail-cgroupv1,fail-swap-on,kernel-memcg-notification,"
+     "experimental-allocatable-ignore-eviction,fail-swap-on,kernel-memcg-notification,"
      "local-storage-capacity-isolation,log-cadvisor-usage,protect-kernel-defaults,runonce,storage-driver-secure",
      FLAG_MEANINGLESS_BOOL, NULL, NULL},
     {"authentication-token-webhook-cache-ttl,authorization-mode,"
@@ -370,6 +382,22 @@ static void dra_drivers_changed(void *kubelet)
 static bool pods_need_kube_proxy(void)
 {
     return strcmp(flags.wait_for_policy, "true") == 0 || cni_is_ours(flags.cni_conf_dir);
+}
+
+static bool check_feature_settings(struct error **err)
+{
+    int64_t delay_ms = flags.max_restart_delay_ms;
+    if (flags.fail_cgroup_v1 && access("/sys/fs/cgroup/cgroup.controllers", F_OK) != 0)
+        error_setf(err, "kubelet is configured to not run on a host using cgroup v1 (failCgroupV1)");
+    else if (flags.node_log_queries && !feature_enabled(FEATURE_NodeLogQuery))
+        error_setf(err, "enableSystemLogQuery needs the feature gate NodeLogQuery");
+    else if (delay_ms && !feature_enabled(FEATURE_KubeletCrashLoopBackOffMax))
+        error_setf(err, "crashLoopBackOff.maxContainerRestartPeriod needs the feature gate KubeletCrashLoopBackOffMax");
+    else if (delay_ms && (delay_ms < 1000 || delay_ms > container_backoff.max_ms))
+        error_setf(err, "crashLoopBackOff.maxContainerRestartPeriod must be between 1s and 5m");
+    else
+        return pull_policy_check(&flags.pull_policy, err);
+    return false;
 }
 
 static bool check_flags(struct error **err)
@@ -622,7 +650,7 @@ static bool try_pod(struct kubelet *k, struct error **err)
 static bool run_kubelet(struct error **err)
 {
     static struct kubelet k; /* lives as long as the process: jobs may still point to it at the end */
-    if (!check_flags(err))
+    if (!check_flags(err) || !check_feature_settings(err))
         return false;
     if (flags.provider_config && *flags.provider_config) {
         k.credential_providers = credential_providers_load(
@@ -673,6 +701,8 @@ static bool run_kubelet(struct error **err)
         k.pulls = pool_new(flags.serialize_pulls ? 1 : (unsigned)flags.max_parallel_pulls);
     k.bundled_images = bundled_images_new(flags.bundled_images, NULL);
     k.sandbox_image = flags.pause_image;
+    k.pull_records = pull_records_load(k.root_dir, &flags.pull_policy, &k.cri);
+    k.max_restart_delay_ms = flags.max_restart_delay_ms;
     k.objects = object_cache_new(&k.api);
     if (strcmp(flags.wait_for_policy, "false") != 0)
         k.policy_gate = policy_gate_new(&k.api, k.pool, pods_need_kube_proxy);
@@ -757,6 +787,8 @@ static bool run_kubelet(struct error **err)
                                                    .resource = "pods",
                                                    .field_selector = own_pods});
     informer_add_handler(pods, pods_handle_event, &k);
+    if (!pods_api_serve(&k, knows_all_pods, err))
+        return false;
     struct static_pods *statics = flags.manifests && *flags.manifests ? static_pods_start(&k, flags.manifests) : NULL;
     offline_restart_start(&k, pods);
     informer_start(nodes);

@@ -20,6 +20,7 @@
 #include "kubelet/credential/pod_certificate.h"
 #include "kubelet/dra/claims.h"
 #include "kubelet/devices/allocations.h"
+#include "kubelet/pod/shared_cpus.h"
 #include <string.h>
 #include <unistd.h>
 
@@ -191,6 +192,9 @@ static bool restart_waits(struct pod *p, const struct kube_object *o, struct pod
         return false; /* it was its turn already */
     if (!backoff_active(&s->restart_backoff, container_backoff, ended_ms, now, &remaining)) {
         backoff_next(&s->restart_backoff, container_backoff, ended_ms, now);
+        int64_t max_ms = p->kubelet->max_restart_delay_ms;
+        if (max_ms && s->restart_backoff.delay_ms > max_ms)
+            s->restart_backoff.delay_ms = max_ms;
         return false;
     }
     char delay[32];
@@ -366,6 +370,10 @@ static bool bring_up(struct pod *p, const struct kube_object *o, const struct po
         return initialized;
     }
     if (want->kind == CONTAINER_INIT) {
+        pthread_mutex_lock(&p->lock);
+        if (p->resizing) /* it does not run, so it holds nothing of its old size */
+            pod_set_applied(s, o->json, want->spec);
+        pthread_mutex_unlock(&p->lock);
         if (initialized || (c && c->state == CONTAINER_EXITED && c->exit_code == 0 && !pod_container_is_replaced(s, c)))
             return true;
     }
@@ -446,6 +454,8 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
     cleanup_free char *cgroup = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
     struct cgroup_limits limits;
     cgroup_pod_limits(o->json, k->pod_max_pids, &limits);
+    if (cpu_quota_is_waived(p, NULL))
+        limits.cpu_quota = -1;
     if (p->resizing)
         cgroup_limits_widen(&p->limits, &limits); /* first for what grows */
     else

@@ -7,7 +7,9 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/base/saturate.h"
+#include "common/program/features.h"
 #include "kubelet/devices/allocations.h"
+#include "kubelet/pod/shared_cpus.h"
 #include <string.h>
 
 #define RETRY_MS 10000 /* what the runtime refused; room that may come without our seeing it */
@@ -361,6 +363,8 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
         resources->cpu_quota = -1; /* zero leaves the old limit; where there is none, crun 1.8 refuses anything else */
         resources->cpu_period = CPU_PERIOD_US;
     }
+    if (cpu_quota_is_waived(p, s->name))
+        resources->cpu_quota = resources->cpu_period = 0;
     if (!resources->memory_limit_in_bytes)
         resources->memory_limit_in_bytes = -1;
     cleanup_free char *group = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
@@ -441,9 +445,10 @@ static void add_resize_condition(const struct pod *p, cJSON *status, const char 
 void resize_status(const struct pod *p, cJSON *status, int64_t now)
 {
     const cJSON *requests = json_get(json_get(p->allocation, WHOLE_POD), "requests");
-    if (cJSON_GetArraySize(requests))
+    bool has_fields = feature_enabled(FEATURE_InPlacePodLevelResourcesVerticalScaling) || json_path(p->object->json, "status.resources");
+    if (has_fields && cJSON_GetArraySize(requests))
         json_set(status, "allocatedResources", json_dup(requests));
-    if (cJSON_GetArraySize(p->applied))
+    if (has_fields && cJSON_GetArraySize(p->applied))
         json_set(status, "resources", json_dup(p->applied));
     if (p->resize_reason)
         add_resize_condition(p, status, "PodResizePending", p->resize_reason, p->resize_message,

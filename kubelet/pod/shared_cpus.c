@@ -3,6 +3,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/program/features.h"
 #include "kubelet/devices/allocations.h"
 #include "kubelet/pod/pod.h"
 
@@ -53,4 +54,16 @@ void shared_cpus_apply(void *kubelet)
             json_map_set_str(applied, id->valuestring, cpus);
     }
     pthread_mutex_unlock(&lock);
+}
+
+bool cpu_quota_is_waived(const struct pod *p, const char *container)
+{
+    cleanup_json cJSON *record = allocations_of(p->kubelet->allocations, p->uid);
+    cleanup_free char *shared = record ? allocations_shared_cpus(p->kubelet->allocations) : NULL;
+    if (!shared || !feature_enabled(FEATURE_DisableCPUQuotaWithExclusiveCPUs))
+        return false;
+    for (const cJSON *grants = record->child; grants; grants = grants->next)
+        if (json_get(grants, "cpu") && (!container || !strcmp(grants->string, container)))
+            return true;
+    return false;
 }

@@ -4,3 +4,6 @@
 
 /* Gives the shared CPUs to every running container that has others. A job for the pool. */
 void shared_cpus_apply(void *kubelet);
+/* A container with CPUs of its own gets no CPU quota, which could only throttle it. Nor does its
+ * pod, for which `container` is NULL. */
+bool cpu_quota_is_waived(const struct pod *p, const char *container);

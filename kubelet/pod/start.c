@@ -15,6 +15,7 @@
 #include "kubelet/dra/claims.h"
 #include "kubelet/dra/cdi.h"
 #include "kubelet/devices/allocations.h"
+#include "kubelet/pod/shared_cpus.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -421,6 +422,8 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cleanup_free char *shared_cpus = allocations_shared_cpus(k->allocations);
     if (shared_cpus)
         config->linux->resources->cpuset_cpus = arena_strdup(&a, json_str_or(grants, "cpu.cpus", shared_cpus));
+    if (cpu_quota_is_waived(p, s->name))
+        config->linux->resources->cpu_quota = config->linux->resources->cpu_period = 0;
     cleanup_free char *log_dir = pod_log_dir(o->json);
     cleanup_free char *container_logs = mem_printf("%s/%s", log_dir, s->name);
     cleanup_free char *log_path = mem_printf("%s/%s", log_dir, config->log_path);

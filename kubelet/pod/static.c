@@ -52,6 +52,8 @@ static bool refers_to_api(const cJSON *pod, struct error **err)
     const char *what = NULL;
     if (*json_str_or(pod, "spec.serviceAccountName", ""))
         what = "serviceaccounts";
+    if (cJSON_GetArraySize(json_path(pod, "spec.resourceClaims")))
+        what = "resourceclaims";
     const cJSON *v, *e;
     cJSON_ArrayForEach(v, json_path(pod, "spec.volumes"))
     {

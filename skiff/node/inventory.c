@@ -32,8 +32,8 @@ static const struct names own_files[] = {
     {STORE_DIR, "{client,metrics}.sock"},
     {KUBELET_DIR, "pods/" POD_UID},
     {KUBELET_DIR, "skiff-offline"},
-    {KUBELET_DIR, "{device-resources.json,volume-disks,plugins/kubernetes.io}"},
-    {KUBELET_DIR, "{device-plugins,pod-resources,plugins_registry,plugins/*}/*.sock"},
+    {KUBELET_DIR, "{device-resources.json,pulled-images.json,volume-disks,plugins/kubernetes.io}"},
+    {KUBELET_DIR, "{device-plugins,pod-resources,pods-api,plugins_registry,plugins/*}/*.sock"},
     {KUBELET_PKI_DIR, "kubelet{.crt,.key,-{client,server}-{current,[0-9]*[0-9]}.pem}"},
     {"/var/log/pods", "*_*_" POD_UID},
     {"/var/log/containers", "*_*_*-" HEX8 "*" HEX8 ".log"},
@@ -55,6 +55,7 @@ static const struct names own_files[] = {
 
 static const struct names own_directories[] = {
     {STORE_DIR, STORE_COPIES "{/damaged,}"},
+    {KUBELET_DIR, "pods-api"},
     {KUBELET_DIR, "{pods,pki,device-plugins,pod-resources,plugins_registry,plugins/*.*,plugins}"},
     {DATA_DIR, "{containerd,volumes,backups}"},
     {CONFIG_DIR, "{pki,discovery,cni,manifests,addons}"},

@@ -5,7 +5,7 @@
 . tests/tools/kubelet-flags.sh
 test_namespace e2e-devices
 WORK=$(mktemp -d)
-DATA=/var/lib/e2e-devices
+DATA=/var/lib/skiff/e2e-devices
 protoc --proto_path=. --python_out="$WORK" kubelet/devices/devices.proto
 on worker-1 mkdir -p $DATA/conf.d
 plugin() { on worker-1 env PYTHONPATH="$WORK" /usr/bin/python3 -B "$PWD/tests/e2e/devices/plugin.py" "$@"; }
@@ -92,9 +92,13 @@ pod pinned 'cpu: 1, memory: 16Mi' 'nodeName: worker-1'
 check "a Guaranteed pod starts" ready pinned
 own=$(cpus_of pinned)
 check_output "on one CPU that is not the reserved one" '^[1-9][0-9]*$' echo "$own"
+quotas() { on worker-1 find /sys/fs/cgroup -path "*pod$(kn get pod pinned -o jsonpath='{.metadata.uid}')/*" '(' -name cpu.max -o -name cpu.cfs_quota_us ')' -exec cut -d' ' -f1 {} + | sort -u | xargs; }
+comes_to "and without a CPU quota" '^(-1|max)$' quotas
 check_equal "the PodResources API names it" "${own:-a CPU}" "$(plugin resources List | jq -r '.pods[] | select(.name == "pinned") | .containers[].cpus[]')"
 cpu_count() { cpus_of sharing | tr , '\n' | awk -F- '{n += $NF - $1 + 1} END {print n}'; }
 check_equal "the other pod loses that CPU" $(($(nproc --all) - 1)) "$(eventually_output 15 $(($(nproc --all) - 1)) cpu_count)"
+kn patch pod pinned --subresource=resize --type=json -p '[{"op": "add", "path": "/spec/containers/0/resources", "value": {"limits": {"cpu": "500m", "memory": "16Mi"}}}]' >/dev/null
+comes_to "a resize of its CPU is infeasible" '^Infeasible$' kn get pod pinned -o jsonpath='{.status.conditions[?(@.type=="PodResizePending")].reason}'
 kn delete pod pinned >/dev/null
 check_equal "and gets it back" "$all_cpus" "$(eventually_output 15 "$all_cpus" cpus_of sharing)"
 
@@ -103,6 +107,9 @@ on worker-1 sh -c 'echo a line >/var/log/e2e-devices; ln -sf ../../etc/passwd /v
 check_output "the node's log directory is listed" '^pods/$' logs ''
 check_equal "a file is served" "a line" "$(logs e2e-devices)"
 check_equal "also to a query" "a line" "$(logs '?query=/e2e-devices')"
+check_equal "and to one for a service without a journal" "a line" "$(logs '?query=e2e-devices')"
+check_fails "a file takes no options" 'BadRequest' logs '?query=/e2e-devices&tailLines=1'
+check_fails "options need a query" 'BadRequest' logs '?tailLines=1'
 check_fails "a link out of it is not followed" 'NotFound' logs e2e-devices.link
 check_fails "nor is a path" 'NotFound' logs '?query=/../../etc/passwd'
 check_fails "a service's name cannot be a command" 'BadRequest' logs '?query=a%3Bb'

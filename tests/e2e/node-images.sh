@@ -18,6 +18,7 @@ cleanup() {
     on cp-1 pkill -f "$work/registry.yml"
     [ -z "${stalling:-}" ] || on cp-1 kill "$(<"$work/stalling.pid")"
     k delete ns "$NS" --wait=false >/dev/null 2>&1
+    on $HOST rm -f /var/lib/kubelet/pulled-images.json
     kubelet_flags $HOST >/dev/null 2>&1
     remove_images
     rm -rf "$work" "$certs" "${certs%:*}:5001"
@@ -106,8 +107,29 @@ kn create secret docker-registry right --docker-server=$REGISTRY --docker-userna
 pod secret $REGISTRY/team/app:1 IfNotPresent 'imagePullSecrets: [{name: right}]'
 check "with a pull secret" ready secret
 comes_to "an event tells of the pull" 'Successfully pulled image "cp-1:5000/team/app:1" in ' kn describe pod secret
-check "the one without credentials, and with policy IfNotPresent, has it now too" ready anonymous 60
-check "so has the one that never pulls" ready never 30
+kn create secret docker-registry copy --docker-server=$REGISTRY --docker-username=puller --docker-password=open-sesame >/dev/null
+pod same-password $REGISTRY/team/app:1 Never 'imagePullSecrets: [{name: copy}]'
+pod other-password $REGISTRY/team/app:1 Never 'imagePullSecrets: [{name: wrong}]'
+pod no-password $REGISTRY/team/app:1 IfNotPresent
+pod by-id "$(crictl images -q $REGISTRY/team/app:1)" Never
+check "a pod with the same credentials uses the image on the node" ready same-password
+check "one with others may not" eventually 10 waiting_is other-password ErrImageNeverPull
+check "one without any must pull it" eventually 20 pull_failed no-password
+check "the image's ID is no way around that" eventually 10 waiting_is by-id ErrImageNeverPull
+check "a kubelet that trusts only some preloaded images" kubelet_flags $HOST --image-pull-credentials-verification-policy=NeverVerifyAllowlistedImages \
+    --preloaded-images-verification-allowlist="${BUSYBOX%:*},$REGISTRY/team/*"
+ctr images tag "$BUSYBOX" $REGISTRY/team/imported:1 $REGISTRY/teammate:1 >/dev/null
+pod listed $REGISTRY/team/imported:1 Never
+pod unlisted $REGISTRY/teammate:1 Never
+pod later $REGISTRY/team/app:1 Never
+check "runs those" ready listed
+check "but no others" eventually 10 waiting_is unlisted ErrImageNeverPull
+check "and remembers which it has pulled" eventually 10 waiting_is later ErrImageNeverPull
+kn delete pod listed unlisted later by-id {same,other,no}-password >/dev/null
+check "a kubelet of 1.34" kubelet_flags $HOST --emulated-version=1.34
+check "lets the pod without credentials use the image" ready anonymous
+check "and the one that never pulls" ready never
+check "the kubelet is as before" kubelet_flags $HOST
 volume() { # name, pod fields: a pod that has an image of the registry as its volume
     pod "$1" "$BUSYBOX" IfNotPresent "volumes: [{name: v, image: {reference: \"$REGISTRY/team/app:4\", pullPolicy: Always}}]
   ${2:-}" 'volumeMounts: [{name: v, mountPath: /v}]'
@@ -168,6 +190,29 @@ check_output "the plug-in was asked as configured" '^--of-the-test realm-1 \{"ap
 pod again $REGISTRY/team/app:2 Always
 check "another image of the registry" ready again
 check_equal "comes by the answer that is remembered" 1 "$(wc -l <"$work/plugins/diary")"
+
+# --- a provider that exchanges ServiceAccount tokens
+echo '  tokenAttributes: {serviceAccountTokenAudience: registry, cacheType: ServiceAccount, requireServiceAccount: true, requiredServiceAccountAnnotationKeys: [role]}' >>"$work/providers.yaml"
+kn create -f - >/dev/null <<YAML
+{"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": {"name": "audience"},
+ "rules": [{"apiGroups": [""], "resources": ["registry"], "verbs": ["request-serviceaccounts-token-audience"]}]}
+YAML
+kn create rolebinding audience --role=audience --group=system:nodes >/dev/null
+for name in first second; do kn create serviceaccount $name && kn annotate serviceaccount $name role=puller other=x; done >/dev/null
+on $HOST rm /var/lib/kubelet/pulled-images.json "$work/plugins/diary"
+check "a kubelet whose provider has tokenAttributes" kubelet_flags $HOST --config="$work/kubelet.yaml" --image-credential-provider-{config="$work/providers.yaml",bin-dir="$work/plugins"}
+pod token $REGISTRY/team/app:1 Always 'serviceAccountName: first'
+check "pulls for a pod with such an account" ready token
+asked() { cut -d' ' -f3- "$work/plugins/diary" | jq -c '[.serviceAccountAnnotations, (.serviceAccountToken | split(".")[1] | gsub("-"; "+") | gsub("_"; "/") | @base64d | fromjson | .aud[], .sub)]'; }
+check_equal "the provider got its token and annotation" "[{\"role\":\"puller\"},\"registry\",\"system:serviceaccount:$NS:first\"]" "$(asked)"
+pod same-account $REGISTRY/team/app:1 Never 'serviceAccountName: first'
+pod cached $REGISTRY/team/app:1 Always 'serviceAccountName: first'
+pod other-account $REGISTRY/team/app:1 IfNotPresent 'serviceAccountName: second'
+pod unannotated $REGISTRY/team/app:1 IfNotPresent
+for name in same-account cached other-account; do check "the pod $name runs" ready $name; done
+check "an account without the annotation gets no image" eventually 20 pull_failed unannotated
+check_equal "the provider was asked once for each account" 2 "$(asked | wc -l)"
+kn delete pod unannotated >/dev/null
 
 # --- maxParallelImagePulls
 on cp-1 sh -c 'echo $$ >"$0" && exec "$@"' "$work/stalling.pid" /usr/bin/python3 "$PWD/tests/e2e/stalling-registry.py" 5001 "$work/answer" >"$work/stalled" 2>/dev/null &
