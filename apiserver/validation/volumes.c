@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/api/quantity.h"
 #include "common/base/strmap.h"
+#include "common/program/features.h"
 
 static bool has_items(const cJSON *o, const char *list)
 {
@@ -165,6 +166,13 @@ void check_named_in_namespace(const cJSON *ref, const struct field_path *p, stru
 {
     check_named(ref, p, e);
     check_not_empty(json_get(ref, "namespace"), PATH_CHILD(p, "namespace"), e);
+}
+
+/* Before 1.37, only pods needed the reference (kinds/core/pod.c). */
+void check_image_source(const cJSON *image, const struct field_path *p, struct field_errors *e)
+{
+    if (version_reached(37) && !*text_of(image, "reference"))
+        field_required(e, PATH_CHILD(p, "reference"), "");
 }
 
 void check_secret_reference(const cJSON *ref, const struct field_path *p, struct field_errors *e)

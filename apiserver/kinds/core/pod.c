@@ -374,14 +374,14 @@ static bool pod_prepare(cJSON *pod, const cJSON *old, const struct subresource *
     return true;
 }
 
-/* The reference of an image volume is optional in templates and required in pods. */
+/* From 1.37, the schema requires the reference of an image volume, in templates too. */
 static void check_image_volumes(const cJSON *volumes, struct field_errors *e)
 {
     const struct field_path list = {PATH_ROOT("spec"), "volumes", NULL, 0};
     int i = 0;
     EACH (v, volumes) {
         const struct field_path at = {&list, NULL, NULL, i++}, image = {&at, "image", NULL, 0};
-        if (json_get(v, "image") && !*json_str_or(v, "image.reference", ""))
+        if (!version_reached(37) && json_get(v, "image") && !*json_str_or(v, "image.reference", ""))
             field_required(e, PATH_CHILD(&image, "reference"), "");
     }
 }

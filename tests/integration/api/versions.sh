@@ -45,6 +45,7 @@ check_equal "1.37 is the default" "37 37 v1.37.0" "$(api_get /version '"\(.minor
 check_equal "it serves the new resources, and the beta versions of earlier releases" "200 200 200 200 200 200 200" "$(newer_resources)"
 check_equal "and publishes its fields" "evictionResponders schedulingGroup" "$(published)"
 check_output "an alpha field is dropped" '"emptyDir":\{\}' try $CORE/pods "$(pod 'volumes: [{name: v, emptyDir: {mode: 448}}]')" '&fieldValidation=Strict'
+check_output "a template's image volume needs a reference" 'image.reference: Required value' try $APPS/replicasets "${SET/reference: r/}"
 check_output "externalIPs is deprecated" 'spec.externalIPs is deprecated' service s 'externalIPs: [192.0.2.1]'
 check_output "so is PreferClose" 'PreferClose.. is deprecated' service s 'trafficDistribution: PreferClose'
 check_output "leading zeros are refused" 'must not have leading 0s' service s 'externalIPs: [192.0.2.01]'
