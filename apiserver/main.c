@@ -293,6 +293,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
     };
     if (!component_parse_flags(argc, argv, flags,
                                "Serves the Kubernetes API from an etcd v3 store.", err) ||
+        !envtest_choose_api(&o->runtime_config, err) ||
         !features_configure(err) || !availability_configure(o->runtime_config, err))
         return false;
     if (!o->etcd_servers) {

@@ -5,6 +5,7 @@
 #include "common/program/component.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 #include "hollow-nodes/hollow.h"
 #include "hollow-nodes/simulation.h"
 
@@ -34,6 +35,7 @@ static const struct flag flags[] = {
      "Give the nodes loopback addresses, so that requests for logs stay on this machine"},
     {"for-tests", FLAG_BOOL, &settings.for_tests,
      "Also post Events, wait for ConfigMaps, provision volumes and obey the nodes' annotations"},
+    FEATURE_FLAGS,
     {0}};
 
 static bool start(struct error **err)
@@ -81,7 +83,8 @@ int main(int argc, char **argv)
     pthread_sigmask(SIG_BLOCK, &signals, NULL);
     setvbuf(stdout, NULL, _IOLBF, 0);
     settings.prefix = mem_strdup("node-");
-    if (!component_parse_flags(argc, argv, flags, description, &err) || !start(&err)) {
+    if (!component_parse_flags(argc, argv, flags, description, &err) || !features_configure(&err) ||
+        !start(&err)) {
         if (err)
             fprintf(stderr, "hollow-nodes: %s\n", error_message(err));
         return err != NULL;

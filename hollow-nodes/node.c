@@ -8,7 +8,7 @@
 #include "common/base/text.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
-#include "common/program/component.h"
+#include "common/program/features.h"
 #include "hollow-nodes/hollow.h"
 
 #define LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
@@ -85,17 +85,28 @@ static void add_status(struct buf *b, const struct node *node)
                "\"Port\":%d}},\"nodeInfo\":{\"machineID\":\"%032llx\",\"systemUUID\":"
                "\"%036llx\",\"bootID\":\"%036llx\",\"kernelVersion\":\"6.1.0-28-amd64\","
                "\"osImage\":\"Debian GNU/Linux 12 (bookworm)\",\"containerRuntimeVersion\":"
-               "\"containerd://1.7.24\",\"kubeletVersion\":\"" KUBERNETES_VERSION
+               "\"containerd://1.7.24\",\"kubeletVersion\":\"%s"
                "\",\"kubeProxyVersion\":\"\","
                "\"operatingSystem\":\"linux\",\"architecture\":\"amd64\"},\"images\":[",
                address, node->name, settings.loopback ? CLOSED_PORT : KUBELET_PORT, id, id + 1,
-               id + 2);
+               id + 2, emulated_version());
     for (int i = 0; i < IMAGES; i++)
         buf_printf(b,
                    "%s{\"names\":[\"registry.example/base-%d@sha256:%064x\","
                    "\"registry.example/base-%d:1.0\"],\"sizeBytes\":%d}",
                    i ? "," : "", i, i, i, (IMAGES - i) * 20000000);
     buf_adds(b, "]}");
+}
+
+/* A snapshot's Node may have been saved with another version. */
+static bool report_version(const struct node *node, const cJSON *object)
+{
+    if (same_text(json_str_or(object, "status.nodeInfo.kubeletVersion", ""), emulated_version()))
+        return true;
+    cleanup_free char *path = mem_printf("/api/v1/nodes/%s/status", node->name);
+    cleanup_free char *patch =
+        mem_printf("{\"status\":{\"nodeInfo\":{\"kubeletVersion\":\"%s\"}}}", emulated_version());
+    return client_call(node, "PATCH", path, patch, NULL) == 200;
 }
 
 static bool register_node(struct node *node)
@@ -120,6 +131,8 @@ static bool register_node(struct node *node)
     if (status != 200 && status != 201)
         return false;
     cleanup_json cJSON *object = json_parse(response.data, response.len, NULL);
+    if (!report_version(node, object))
+        return false;
     const cJSON *condition;
     cJSON_ArrayForEach (condition, json_path(object, "status.conditions"))
         if (!strcmp(json_str_or(condition, "status", ""), "Unknown"))

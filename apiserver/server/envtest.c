@@ -1,3 +1,6 @@
+/* The programs beside the apiserver are its children, and are killed when it exits. They read their
+ * kubeconfig, with a token that only this process knows, from standard input. Each gets the
+ * apiserver's Kubernetes version and feature gates. */
 #include "apiserver/server/envtest.h"
 #include <errno.h>
 #include <libgen.h>
@@ -9,11 +12,15 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/linux/bound_child.h"
+#include "common/program/features.h"
+#include "common/testing/api_choice.h"
 #include "common/testing/companions.h"
 #include "common/testing/saved_plane.h"
 #include "common/testing/variables.h"
 
-#define KUBECONFIG_FLAG "--kubeconfig=/proc/self/fd/0"
+#define SHARED_FLAGS                                                                               \
+    "--kubeconfig=/proc/self/fd/0", "--emulated-version", emulated_version(), "--feature-gates",   \
+        (feature_flags.gates ? feature_flags.gates : "")
 /* Without the protection controllers, a claim's finalizer would keep its namespace forever. */
 #define GC_CONTROLLERS                                                                             \
     "garbagecollector,namespace,pvc-protection,pv-protection,volumeattributesclass-protection-controller"
@@ -60,6 +67,21 @@ static bool create_token(struct error **err)
     cleanup_free char *line =
         mem_printf("%s,system:kube-controller-manager,,system:masters", token);
     return token_file_add(line);
+}
+
+bool envtest_choose_api(char **runtime_config, struct error **err)
+{
+    if (test_plane() != TEST_PLANE_ENVTEST)
+        return true;
+    const char *path = test_variable(VARIABLE_SNAPSHOT);
+    /* envtest_configure() reports one that cannot be read. */
+    cleanup_json cJSON *snapshot = path ? saved_plane_read(path, NULL) : NULL;
+    struct api_choice choice = {feature_flags.version, feature_flags.gates, *runtime_config};
+    bool ok = api_choice_complete(&choice, snapshot, err);
+    feature_flags.version = choice.version;
+    feature_flags.gates = choice.gates;
+    *runtime_config = choice.apis;
+    return ok;
 }
 
 bool envtest_configure(struct api_config *config, struct error **err)
@@ -121,14 +143,14 @@ bool envtest_start(const char *bind_address, int64_t port, struct error **err)
     }
     const char *directory = dirname(self);
     const char *controllers[] = {"controller-manager",
-                                 KUBECONFIG_FLAG,
+                                 SHARED_FLAGS,
                                  TEST_CONTROLLER_FLAGS,
                                  controllers_flag,
                                  "--allocate-node-cidrs=false",
                                  TEST_LOAD_BALANCER_FLAG,
                                  NULL};
-    const char *scheduler[] = {"scheduler", KUBECONFIG_FLAG, TEST_CONTROLLER_FLAGS, NULL};
-    const char *nodes[] = {"hollow-nodes", KUBECONFIG_FLAG, TEST_NODE_FLAGS, nodes_flag, NULL};
+    const char *scheduler[] = {"scheduler", SHARED_FLAGS, TEST_CONTROLLER_FLAGS, NULL};
+    const char *nodes[] = {"hollow-nodes", SHARED_FLAGS, TEST_NODE_FLAGS, nodes_flag, NULL};
     return start_program(directory, kubeconfig, controllers, err) &&
            (!nodes_flag || (start_program(directory, kubeconfig, scheduler, err) &&
                             start_program(directory, kubeconfig, nodes, err)));

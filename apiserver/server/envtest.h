@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include "apiserver/request/request.h"
 
+/* Completes feature_flags and --runtime-config from the variables and the snapshot. */
+bool envtest_choose_api(char **runtime_config, struct error **err);
 /* Reads the variables, and adapts the configuration to a snapshot. Call it before any other part is
  * configured. */
 bool envtest_configure(struct api_config *config, struct error **err);

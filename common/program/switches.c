@@ -45,3 +45,13 @@ bool switches_parse(const char *list, enum switches_syntax syntax, cJSON *settin
     }
     return true;
 }
+
+char *switches_text(const cJSON *settings)
+{
+    cleanup_buf struct buf list = {0};
+    const cJSON *entry;
+    cJSON_ArrayForEach (entry, settings)
+        buf_printf(&list, "%s%s=%s", list.len ? "," : "", entry->string,
+                   cJSON_IsTrue(entry) ? "true" : "false");
+    return mem_strdup(buf_str(&list));
+}

@@ -11,3 +11,5 @@ enum switches_syntax {
  * with one name, the last counts. More than 2,000 entries are an error. */
 bool switches_parse(const char *list, enum switches_syntax syntax, cJSON *settings,
                     struct error **err);
+/* The reverse, for a map of booleans or NULL. The caller frees it. */
+char *switches_text(const cJSON *settings);

@@ -10,7 +10,8 @@
 enum { SNAPSHOT_HEAD_SIZE = 16384 };
 
 /* Checks all but the store's own hash, and returns the manifest, which the caller frees. It has
- * nodes, controllers, skipWebhooks, caCertificate, caKey and signingKey. */
+ * nodes, nodeVersion, controllers, skipWebhooks, caCertificate, caKey and signingKey, and what
+ * api_choice_complete() reads. */
 cJSON *saved_plane_read(const char *path, struct error **err);
 /* Whether a snapshot may be written there: the path is free or has one, and its directory is
  * writable. */

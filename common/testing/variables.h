@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include "common/base/error.h"
 
+#define VARIABLE_VERSION       "SKIFF_KUBERNETES_VERSION"
 #define VARIABLE_GC            "SKIFF_ENVTEST_GC"
 #define VARIABLE_SNAPSHOT      "SKIFF_ENVTEST_SNAPSHOT"
 #define VARIABLE_SERVICES      "SKIFF_ENVTEST_SERVICES"

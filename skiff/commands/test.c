@@ -8,6 +8,7 @@
 #include "common/base/number.h"
 #include "common/base/text.h"
 #include "common/linux/bound_child.h"
+#include "common/program/features.h"
 #include "common/testing/service_routes.h"
 #include "common/testing/saved_plane.h"
 #include "common/testing/variables.h"
@@ -35,6 +36,10 @@ const struct command command_test = {
         (const struct command_option[]){
             {"nodes", "NUMBER", "Simulated nodes, whose pods become ready (default 0)", NULL},
             {"controllers", "NAMES", "The controllers to run (default *)", NULL},
+            {"kubernetes-version", "VERSION", "Behave as this version, such as 1.35", NULL},
+            {"emulated-version", "VERSION", "Another name for --kubernetes-version", NULL},
+            {"feature-gates", "GATES", "Turn features on or off: NAME=true,NAME=false", NULL},
+            {"runtime-config", "APIS", "Turn APIs on or off: GROUP/VERSION=true", NULL},
             {"save", "FILE", "Save the control plane if the command succeeds", NULL},
             {"from", "FILE", "Start from a copy of a saved control plane", NULL},
             {"service", "ROUTES", "Lead a Service to localhost: NAMESPACE/NAME=PORT", NULL},
@@ -79,12 +84,32 @@ static bool read_snapshot_options(const struct invocation *invocation,
     return plane->snapshot != NULL;
 }
 
+static bool read_api_options(const struct invocation *invocation, struct temporary_plane *plane,
+                             struct error **err)
+{
+    const char *version = invocation_option(invocation, "kubernetes-version"),
+               *alias = invocation_option(invocation, "emulated-version");
+    if (version && alias) {
+        error_setf(err, "give only one of --kubernetes-version and --emulated-version");
+        return false;
+    }
+    plane->api = (struct api_choice){mem_strdup(version ? version : alias),
+                                     mem_strdup(invocation_option(invocation, "feature-gates")),
+                                     mem_strdup(invocation_option(invocation, "runtime-config"))};
+    if (!api_choice_complete(&plane->api, plane->snapshot, err))
+        return false;
+    if (!*plane->api.version)
+        return true;
+    json_set_str(plane->variables, VARIABLE_VERSION, plane->api.version);
+    return emulated_version_parse(plane->api.version, err) != 0;
+}
+
 static bool read_options(const struct invocation *invocation, struct temporary_plane *plane,
                          struct error **err)
 {
     const char *nodes = invocation_option(invocation, "nodes");
     const char *controllers = invocation_option(invocation, "controllers");
-    if (!read_snapshot_options(invocation, plane, err))
+    if (!read_snapshot_options(invocation, plane, err) || !read_api_options(invocation, plane, err))
         return false;
     plane->nodes = json_int(plane->snapshot, "nodes", 0);
     if (nodes && !number_parse(nodes, plane->nodes, NODES_MAX, &plane->nodes)) {

@@ -4,6 +4,7 @@
 #include "skiff/node/validation.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "skiff/base/component_log.h"
 #include "skiff/base/console.h"
 #include "skiff/base/process.h"
 #include "skiff/base/tree.h"
@@ -38,19 +39,6 @@ bool validation_check_programs(const struct machine *machine, struct error **err
            (check_program("containerd-shim", err) && check_program("cni", err));
 }
 
-/* The component warns of flags and fields that will have no effect, but nobody reads its log after
- * a change that succeeded. A line of the log is "W1231 23:59:59.000000 FILE:LINE] MESSAGE". */
-static void find_warnings(const char *subject, char *log, cJSON *warnings)
-{
-    for (const char *line; (line = strsep(&log, "\n"));) {
-        const char *header_end = *line == 'W' ? strstr(line, "] ") : NULL;
-        cleanup_free char *warning =
-            header_end ? mem_printf("%s: %s", subject, header_end + strlen("] ")) : NULL;
-        if (warning)
-            json_append_str(warnings, warning);
-    }
-}
-
 /* `last_flag` makes the component exit after it has checked the others. */
 static bool run_check(const struct component *component, const struct machine *machine,
                       const char *last_flag, cJSON *warnings, struct error **err)
@@ -62,7 +50,7 @@ static bool run_check(const struct component *component, const struct machine *m
     if (!process_run_within(TIMEOUT_MS, argv, -1, &log, err))
         return false;
     if (cJSON_GetArraySize(json_path(machine->settings, component->extra_args)))
-        find_warnings(component->extra_args, log.data, warnings);
+        component_log_warnings(component->extra_args, log.data, warnings);
     return true;
 }
 
@@ -102,7 +90,7 @@ bool validation_check_proxy_config(const char *path, cJSON *warnings, struct err
         error_wrap(err, "kube-proxy would not start; see KubeProxyConfiguration");
         return false;
     }
-    find_warnings("KubeProxyConfiguration", log.data, warnings);
+    component_log_warnings("KubeProxyConfiguration", log.data, warnings);
     return true;
 }
 

@@ -15,9 +15,11 @@
 #include "common/client/kube_client.h"
 #include "common/json/json.h"
 #include "common/linux/bound_child.h"
+#include "common/program/features.h"
 #include "common/testing/companions.h"
 #include "common/testing/saved_plane.h"
 #include "common/testing/variables.h"
+#include "skiff/base/component_log.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
 #include "skiff/cluster/store_socket.h"
@@ -25,6 +27,8 @@
 #include "skiff/temporary/credentials.h"
 
 #define CONTROLLER_FLAGS "--kubeconfig=./components.conf", TEST_CONTROLLER_FLAGS
+#define FEATURES_OF(plane)                                                                         \
+    "--emulated-version", (plane)->api.version, "--feature-gates", (plane)->api.gates
 enum { POLL_MS = 3, LOG_TAIL_BYTES = 2000 };
 
 /* While the returned socket is open, the kernel gives the port to nobody who asks for a free one,
@@ -149,6 +153,18 @@ static bool api_serves(const struct temporary_plane *plane)
     return api_has(plane, "/api/v1/namespaces/default/services/kubernetes");
 }
 
+/* They name the gates and APIs that Skiff lacks. */
+static void print_apiserver_warnings(const struct temporary_plane *plane)
+{
+    cleanup_free char *path = mem_printf("%s/apiserver.log", plane->directory.path);
+    cleanup_free char *log = file_text(path);
+    cleanup_json cJSON *warnings = cJSON_CreateArray();
+    component_log_warnings("skiff: apiserver", log, warnings);
+    const cJSON *warning;
+    cJSON_ArrayForEach (warning, warnings)
+        fprintf(stderr, "%s\n", warning->valuestring);
+}
+
 static bool start_apiserver(struct temporary_plane *plane, int port, struct error **err)
 {
     struct kube_client_config config = {0};
@@ -162,9 +178,14 @@ static bool start_apiserver(struct temporary_plane *plane, int port, struct erro
                 "--client-ca-file=ca.crt", "--authorization-mode=Node,RBAC",
                 "--service-account-key-file=sa.key", "--service-account-signing-key-file=sa.key",
                 "--service-account-issuer", TEST_TOKEN_ISSUER, "--service-cluster-ip-range",
-                TEST_SERVICE_RANGE, "--enable-metrics-api=false");
-    return plane->client && start_program(plane, argv, err) &&
-           wait_for(plane, "the API server", api_serves, err);
+                TEST_SERVICE_RANGE, "--enable-metrics-api=false", FEATURES_OF(plane),
+                "--runtime-config", plane->api.apis);
+    if (!plane->client || !start_program(plane, argv, err) ||
+        !wait_for(plane, "the API server", api_serves, err))
+        return false;
+    if (*plane->api.gates || *plane->api.apis)
+        print_apiserver_warnings(plane);
+    return true;
 }
 
 static bool pods_are_admitted(const struct temporary_plane *plane)
@@ -179,13 +200,41 @@ static bool start_controllers(struct temporary_plane *plane, struct error **err)
         mem_printf("--controllers=serviceaccount,%s%s", plane->nodes ? "nodelifecycle," : "",
                    plane->controllers);
     return start_program(plane,
-                         PROGRAM("controller-manager", CONTROLLER_FLAGS, controllers,
-                                 "--root-ca-file=ca.crt", "--cluster-signing-cert-file=ca.crt",
+                         PROGRAM("controller-manager", CONTROLLER_FLAGS, FEATURES_OF(plane),
+                                 controllers, "--root-ca-file=ca.crt",
+                                 "--cluster-signing-cert-file=ca.crt",
                                  "--cluster-signing-key-file=ca.key", "--allocate-node-cidrs=false",
                                  plane->nodes ? TEST_LOAD_BALANCER_FLAG : NULL),
                          err) &&
-           start_program(plane, PROGRAM("scheduler", CONTROLLER_FLAGS), err) &&
+           start_program(plane, PROGRAM("scheduler", CONTROLLER_FLAGS, FEATURES_OF(plane)), err) &&
            wait_for(plane, "the default ServiceAccount", pods_are_admitted, err);
+}
+
+static bool has_number(const cJSON *node, int64_t first, int64_t last)
+{
+    const char *number = text_after(json_str_or(node, "metadata.name", ""), "node-");
+    return number && number_parse(number, first, last, &(int64_t){0});
+}
+
+static int minor_of(const char *version)
+{
+    return *version ? emulated_version_parse(version, NULL) : KUBERNETES_MINOR;
+}
+
+/* Most copies have their snapshot's version, and need not read thousands of nodes. */
+static bool nodes_have_version(const struct temporary_plane *plane)
+{
+    int minor = minor_of(plane->api.version);
+    if (!plane->snapshot ||
+        minor == minor_of(json_str_or(plane->snapshot, "nodeVersion", "unknown")))
+        return true;
+    cleanup_json cJSON *list = kube_get(plane->client, "/api/v1/nodes", NULL);
+    const cJSON *node;
+    cJSON_ArrayForEach (node, json_get(list, "items"))
+        if (has_number(node, 0, plane->nodes - 1) &&
+            minor != minor_of(json_str_or(node, "status.nodeInfo.kubeletVersion", "")))
+            return false;
+    return list != NULL;
 }
 
 /* A snapshot's nodes are as its author left them, perhaps tainted or unreachable. */
@@ -195,12 +244,9 @@ static bool nodes_are_ready(const struct temporary_plane *plane)
     cleanup_json cJSON *list =
         saved < plane->nodes ? kube_get(plane->client, "/api/v1/nodes", NULL) : NULL;
     const cJSON *node;
-    cJSON_ArrayForEach (node, json_get(list, "items")) {
-        const char *number = text_after(json_str_or(node, "metadata.name", ""), "node-");
-        ready += number && number_parse(number, saved, plane->nodes - 1, &(int64_t){0}) &&
-                 !json_path(node, "spec.taints");
-    }
-    return ready == plane->nodes;
+    cJSON_ArrayForEach (node, json_get(list, "items"))
+        ready += has_number(node, saved, plane->nodes - 1) && !json_path(node, "spec.taints");
+    return ready == plane->nodes && nodes_have_version(plane);
 }
 
 static bool create_storage_class(const struct temporary_plane *plane, struct error **err)
@@ -218,10 +264,10 @@ static bool create_storage_class(const struct temporary_plane *plane, struct err
 static bool start_nodes(struct temporary_plane *plane, struct error **err)
 {
     cleanup_free char *count = mem_printf("--nodes=%lld", (long long)plane->nodes);
-    return start_program(
-               plane,
-               PROGRAM("hollow-nodes", "--kubeconfig=./components.conf", count, TEST_NODE_FLAGS),
-               err) &&
+    return start_program(plane,
+                         PROGRAM("hollow-nodes", "--kubeconfig=./components.conf", count,
+                                 TEST_NODE_FLAGS, FEATURES_OF(plane)),
+                         err) &&
            (json_int(plane->snapshot, "nodes", 0) || create_storage_class(plane, err)) &&
            wait_for(plane, "the nodes", nodes_are_ready, err);
 }
@@ -252,6 +298,7 @@ void temporary_plane_stop(struct temporary_plane *plane)
         bound_child_kill(&plane->programs[--plane->program_count].pid);
     temporary_directory_remove(&plane->directory);
     cJSON_Delete(plane->snapshot);
+    api_choice_clear(&plane->api);
     free(plane->kubeconfig);
     free(plane->spared_kubeconfig);
     temporary_faults_clear(&plane->faults);

@@ -4,6 +4,7 @@
 #include <stdint.h>
 #include "skiff/temporary/directory.h"
 #include "common/json/json.h"
+#include "common/testing/api_choice.h"
 #include "skiff/temporary/faults.h"
 
 enum { TEMPORARY_PROGRAMS_MAX = 5 };
@@ -15,6 +16,7 @@ struct temporary_plane {
     bool verbose;            /* the programs log to standard error */
     cJSON *variables;        /* for the programs, by name; see common/testing/variables.h */
     cJSON *snapshot;         /* the manifest of the one to start from, or NULL */
+    struct api_choice api;
     struct temporary_faults faults;
     int64_t timeout_seconds;
     sigset_t interrupts; /* blocked signals that cancel the start */

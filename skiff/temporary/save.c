@@ -1,6 +1,7 @@
 #include "skiff/temporary/save.h"
 #include "common/base/mem.h"
 #include "common/linux/bound_child.h"
+#include "common/program/component.h"
 #include "common/testing/saved_plane.h"
 #include "common/testing/variables.h"
 #include "skiff/cluster/store.h"
@@ -45,6 +46,9 @@ bool temporary_plane_save(struct temporary_plane *plane, const char *path, struc
     cleanup_json cJSON *manifest = cJSON_CreateObject();
     json_set_int(manifest, "nodes", plane->nodes);
     json_set_str(manifest, "controllers", plane->controllers);
+    json_set_str(manifest, "nodeVersion",
+                 *plane->api.version ? plane->api.version : KUBERNETES_VERSION);
+    api_choice_save(&plane->api, manifest);
     json_set_bool(manifest, "skipWebhooks", json_get(plane->variables, VARIABLE_SKIP_WEBHOOKS));
     cleanup_free char *data = mem_printf("%s/store", plane->directory.path),
                       *backup = mem_printf("%s.db", data);
