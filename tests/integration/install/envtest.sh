@@ -20,8 +20,8 @@ apiserver=("${bare[@]}" "$assets/kube-apiserver" --allow-privileged=true --autho
     --service-account-issuer="$API/" --service-account-key-file="$pki/sa.pub" --service-account-signing-key-file="$pki/sa.key"
     --service-cluster-ip-range=10.0.0.0/24)
 
-start_apiserver() { # --cert-dir, the file in it to trust
-    "${apiserver[@]}" --cert-dir="$1" 2>>"$work/log" &
+start_apiserver() { # --cert-dir, the file in it to trust, more flags
+    "${apiserver[@]}" --cert-dir="$1" "${@:3}" 2>>"$work/log" &
     server=$!
     CP_PIDS+=("$server")
     eventually 10 curl -sSfo /dev/null --cacert "$root$1/$2" "$API/healthz" || { tail "$work/log" && exit 1; }
@@ -53,6 +53,7 @@ control_plane_kill "$server"
 rm "$root/tmp/new/apiserver.crt"
 check_fails "half a pair is not overwritten" 'apiserver.crt is missing' "${apiserver[@]}" --cert-dir=/tmp/new
 check_fails "a wrong SKIFF_ENVTEST_GC is refused" 'must be true or false' env SKIFF_ENVTEST_GC=maybe "${apiserver[@]}" --cert-dir="$pki"
+check_fails "so is a wrong version" 'SKIFF_KUBERNETES_VERSION: Skiff emulates' env SKIFF_KUBERNETES_VERSION=1.20 "${apiserver[@]}" --cert-dir="$pki"
 
 start_apiserver "$pki" ca.crt
 check_equal "no controllers run by default" 0 "$(pgrep -cP "$server")"
@@ -71,7 +72,9 @@ for pair in //check=/check /a//b/=/a/b /a/./b/../c=/a/c /a%2Fb%20=/a/b%20 /../..
 done
 control_plane_kill "$server"
 
-SKIFF_ENVTEST_GC=true start_apiserver "$pki" ca.crt
+SKIFF_KUBERNETES_VERSION=1.35 SKIFF_ENVTEST_GC=true start_apiserver "$pki" ca.crt --feature-gates=ImageVolume=false
+check_equal "SKIFF_KUBERNETES_VERSION" 35 "$(api_get /version .minor)"
+comes_to "the controllers get it, and the suite's gates" 'emulated-version v1.35.0 --feature-gates ImageVolume=false' pgrep -aP "$server"
 k create namespace gc >/dev/null
 k -n gc create deployment web --image=web >/dev/null
 k -n gc create -f - >/dev/null <<'END'
@@ -102,7 +105,12 @@ check_copy "SKIFF_ENVTEST_SNAPSHOT"
 check_fails "SKIFF_ENVTEST_FAULTS" 'injected by Skiff with the seed 5' k create configmap unlucky
 
 install -D -m 666 /dev/null "$root/dev/null"
-check "skiff test saves a snapshot there" "${bare[@]}" "$assets/skiff" test --save /tmp/saved -- "$assets/skiff" version
+check "skiff test saves a snapshot there" "${bare[@]}" "$assets/skiff" test --kubernetes-version 1.36 --save /tmp/saved -- "$assets/skiff" version
+control_plane_kill "$server"
+control_plane_kill "$store_process"
+SKIFF_ENVTEST_SNAPSHOT=/tmp/saved start_store /tmp/second-copy
+SKIFF_ENVTEST_SNAPSHOT=/tmp/saved start_apiserver "$pki" ca.crt
+check_equal "whose version envtest takes" 36 "$(api_get /version .minor)"
 check_output "skiff test and kubectl work there too" '^node/node-0$' "${bare[@]}" "$assets/skiff" test --nodes=1 -- "$assets/kubectl" get nodes -o name
 mkdir "$work/envtest"
 check_fails "somebody's directory is not replaced" 'not built by Skiff' env OUT="$work" NO_BUILD=1 deploy/package/envtest
