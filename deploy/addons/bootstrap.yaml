@@ -26,6 +26,7 @@ metadata: {name: "skiff:read-settings", namespace: kube-system}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: "skiff:read-settings"}
 subjects:
   - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:bootstrappers:kubeadm:default-node-token"}
+  - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:nodes"}
 ---
 # `skiff join` looks whether its name is taken.
 apiVersion: rbac.authorization.k8s.io/v1

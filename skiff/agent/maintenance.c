@@ -13,6 +13,7 @@
 #include "common/base/timefmt.h"
 #include "skiff/agent/beacon.h"
 #include "skiff/agent/tasks.h"
+#include "skiff/agent/version_watch.h"
 #include "skiff/agent/worker.h"
 #include "skiff/base/files.h"
 #include "skiff/cluster/addons.h"
@@ -128,8 +129,11 @@ static void run_pass(struct buf *problems)
         machine.timeout_ms = LOCKED_TIMEOUT_MS;
         maintain_files(&machine, problems);
     }
-    close(lock);
     bool is_connected = is_active && !problems->len;
+    if (is_connected && machine_is_worker(&machine))
+        version_watch_follow(&machine, &err);
+    agent_note_problem(problems, "follow the cluster's Kubernetes version", &err);
+    close(lock);
     if (is_active && machine_runs_pods(&machine))
         layers_record(&machine, &err);
     agent_note_problem(problems, "sync the images' layers", &err);

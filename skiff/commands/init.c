@@ -144,6 +144,8 @@ const struct command command_init = {
             OPTIONS_OF_NEW_MACHINE,
             {"no-wait", NULL, "Finish when the node has registered, without testing its pods",
              NULL},
+            {"kubernetes-version", "VERSION", "Behave as this version, such as 1.35",
+             "kubernetesVersion"},
             {"disable", "ADDONS", "Leave out dns, ingress, storage, loadBalancer or metrics", NULL},
             {"pod-network-cidr", "RANGE", "The pods' addresses (default 10.244.0.0/16)",
              "networking.podSubnet"},

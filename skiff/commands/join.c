@@ -19,6 +19,7 @@
 #include "skiff/cluster/worker_credentials.h"
 #include "skiff/commands/network_test.h"
 #include "skiff/commands/steps.h"
+#include "skiff/machine/emulation.h"
 #include "skiff/node/preflight.h"
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
@@ -230,6 +231,10 @@ static bool prepare(const struct invocation *invocation, struct machine *machine
         return false;
     /* The cluster's settings are the defaults of this machine's. */
     cJSON *settings = json_dup(join.discovery.settings);
+    if (!control_plane) {
+        cleanup_json cJSON *followed = emulation_take_settings(settings);
+        emulation_follow(machine, followed);
+    }
     settings_overlay(settings, machine->settings);
     cJSON_Delete(machine->settings);
     machine->settings = settings;
@@ -293,6 +298,8 @@ const struct command command_join = {
             {"discovery-token-ca-cert-hash", "HASH", "The CA's hash, for a token of kubeadm's",
              NULL},
             OPTIONS_OF_NEW_MACHINE,
+            {"kubernetes-version", "VERSION", "Stay at this version (default: the cluster's)",
+             "kubernetesVersion"},
             {"no-wait", NULL, "Finish when the node has registered, without testing its pods",
              NULL},
             {0}},

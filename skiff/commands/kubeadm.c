@@ -5,6 +5,7 @@
 #include "common/base/text.h"
 #include "common/json/yaml.h"
 #include "common/json/yaml_documents.h"
+#include "common/program/features.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/json_file.h"
@@ -24,6 +25,8 @@
 #include "skiff/prepared/image.h"
 
 #define TRANSLATED_SETTINGS "/kind/skiff.yaml"
+#define IMAGE_VERSION       "/kind/version"
+#define PLAN_VERSION        "settings.kubernetesVersion"
 #define PROXY_CONFIG        "/run/kube-proxy-config.json"
 
 static bool collect(void *documents, const cJSON *document, size_t line, struct error **err)
@@ -53,6 +56,17 @@ static void set_skipped_phases(cJSON *documents, const char *phases)
             json_set(document, "skipPhases", json_split_commas(phases));
 }
 
+/* The newest version stays unset: its flag would override one that a script adds to a manifest. */
+static void complete_version(cJSON *plan)
+{
+    cleanup_free char *image = file_text(IMAGE_VERSION);
+    cleanup_free char *line = mem_strndup(image ? image : "", image ? strcspn(image, "\n") : 0);
+    int minor = emulated_version_parse(json_str_or(plan, PLAN_VERSION, line), NULL);
+    cleanup_free char *version =
+        minor && minor != KUBERNETES_MINOR ? mem_printf("v1.%d.0", minor) : NULL;
+    json_set_str(plan, PLAN_VERSION, version);
+}
+
 static cJSON *read_plan(const struct invocation *invocation, enum kubeadm_purpose purpose,
                         struct error **err)
 {
@@ -61,7 +75,9 @@ static cJSON *read_plan(const struct invocation *invocation, enum kubeadm_purpos
     cleanup_json cJSON *documents = read_documents(path, err);
     set_skipped_phases(documents, invocation_option(invocation, "skip-phases"));
     cJSON *plan = documents ? kubeadm_translate(documents, purpose, err) : NULL;
-    if (!plan)
+    if (plan)
+        complete_version(plan);
+    else
         error_wrap(err, "%s", path);
     return plan;
 }
@@ -71,7 +87,8 @@ static bool check_proxy_config(cJSON *plan, struct error **err)
 {
     return !json_get(plan, "proxy") ||
            (json_file_write(PROXY_CONFIG, json_get(plan, "proxy"), err) &&
-            validation_check_proxy_config(PROXY_CONFIG, json_ensure_array(plan, "ignored"), err));
+            validation_check_proxy_config(PROXY_CONFIG, json_str_or(plan, PLAN_VERSION, ""),
+                                          json_ensure_array(plan, "ignored"), err));
 }
 
 /* kind skips the preflight checks and hides warnings, but shows the output of a failure. */
@@ -197,7 +214,7 @@ static bool print_containerd_config(void)
 static bool run(const struct invocation *invocation, struct error **err)
 {
     const char *action = invocation_argument(invocation, 0);
-    if (!file_exists("/kind/version") || !one_of(action, "init,join,containerd-config")) {
+    if (!file_exists(IMAGE_VERSION) || !one_of(action, "init,join,containerd-config")) {
         error_setf(
             err,
             "of kubeadm's commands, Skiff has only init and join, and only in its node image for kind; see `skiff --help`");

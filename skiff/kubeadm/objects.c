@@ -26,7 +26,8 @@ static cJSON *describe_cluster(const struct machine *machine, const cJSON *plan)
         json_get(plan, "cluster") ? json_dup(json_get(plan, "cluster")) : cJSON_CreateObject();
     json_set_str(cluster, "apiVersion", "kubeadm.k8s.io/v1beta4");
     json_set_str(cluster, "kind", "ClusterConfiguration");
-    json_set_str(cluster, "kubernetesVersion", KUBERNETES_VERSION);
+    json_set_str(cluster, "kubernetesVersion",
+                 json_str_or(plan, "settings.kubernetesVersion", KUBERNETES_VERSION));
     json_set_str(cluster, "certificatesDir", PKI_DIR);
     const char *const ranges[] = {"networking.dnsDomain", "networking.podSubnet",
                                   "networking.serviceSubnet"};
@@ -53,6 +54,9 @@ static cJSON *template_values(const struct machine *machine, const cJSON *plan)
     cleanup_free char *kubelet = file_text(KIND_KUBELET_CONFIG);
     cleanup_json cJSON *cluster = describe_cluster(machine, plan);
     cleanup_free char *kubeconfig = mem_printf(PROXY_KUBECONFIG_FORMAT, endpoint);
+    cleanup_free char *version_flag =
+        mem_printf("--emulated-version=%s", json_str(cluster, "kubernetesVersion"));
+    json_set_str(values, "VERSION_FLAG", version_flag);
     json_set_str(values, "PROXY_KUBECONFIG", kubeconfig);
     json_set_str(values, "API_HOST", host);
     json_set_str(values, "API_PORT", port_text);

@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/json/yaml.h"
+#include "common/program/features.h"
 #include "skiff/base/toml_tree.h"
 #include "skiff/machine/kind_node.h"
 #include "skiff/machine/settings.h"
@@ -78,7 +79,7 @@ static void add_argument(cJSON *arguments, const char *name, const char *value)
 }
 
 /* Extra arguments are a map in v1beta3 and a list in v1beta4. `arguments` is such a list. */
-static void take_arguments(cJSON *from, const char *field, cJSON *arguments, cJSON *plan)
+static void take_arguments(cJSON *from, const char *field, cJSON *arguments)
 {
     const cJSON *item, *given = json_path(from, field);
     cJSON_ArrayForEach (item, given) {
@@ -86,17 +87,12 @@ static void take_arguments(cJSON *from, const char *field, cJSON *arguments, cJS
         const cJSON *value = item->string ? item : json_get(item, "value");
         cleanup_free char *printed = value ? json_text(value) : mem_strdup("");
         const char *text = cJSON_IsString(value) ? value->valuestring : printed;
-        cleanup_free char *path = mem_printf("%s.%s", field, name);
         if (same_text(name, "enable-hostpath-provisioner") ||
-            (same_text(name, "feature-gates") && same_text(text, "KubeletInUserNamespace=true")) ||
             (!*text && one_of(name, "runtime-config,node-labels")))
             continue;
         cleanup_free char *completed =
             same_text(name, "controllers") ? mem_printf("%s," WORKER_CONTROLLERS, text) : NULL;
-        if (one_of(name, "feature-gates,runtime-config"))
-            report(plan, path, value);
-        else
-            add_argument(arguments, name, completed ? completed : text);
+        add_argument(arguments, name, completed ? completed : text);
     }
     if (cJSON_IsObject(given) || cJSON_IsArray(given))
         json_remove(from, field);
@@ -159,7 +155,7 @@ static void take_cluster(cJSON *cluster, cJSON *plan)
     }
     for (size_t i = 0; i < ARRAY_LEN(control_plane); i++) {
         cleanup_free char *field = mem_printf("%s.extraArgs", control_plane[i].section);
-        take_arguments(cluster, field, json_ensure_array(settings, field), plan);
+        take_arguments(cluster, field, json_ensure_array(settings, field));
         describe_setting(plan, field);
     }
     take_store(cluster, plan);
@@ -167,7 +163,6 @@ static void take_cluster(cJSON *cluster, cJSON *plan)
     if (json_bool(cluster, "proxy.disabled", false))
         json_remove(plan, "proxy");
     json_remove(cluster, "proxy.disabled");
-    json_remove(cluster, "kubernetesVersion"); /* kind reads it from the image */
     if (json_bool(cluster, "dns.disabled", false))
         json_set_bool(settings, "addons.dns", false);
     json_remove(cluster, "dns.disabled");
@@ -219,7 +214,7 @@ static void take_address(cJSON *config, cJSON *node, cJSON *plan)
 static void take_registration(cJSON *config, cJSON *node, cJSON *plan)
 {
     cJSON *arguments = json_ensure_array(plan, "kubeletFlags");
-    take_arguments(node, "nodeRegistration.kubeletExtraArgs", arguments, plan);
+    take_arguments(node, "nodeRegistration.kubeletExtraArgs", arguments);
     bool is_control_plane = json_bool(plan, "controlPlane", false);
     take_taints(node, is_control_plane, arguments);
     if (is_control_plane)
@@ -295,6 +290,9 @@ cJSON *kubeadm_translate(const cJSON *documents, enum kubeadm_purpose purpose, s
     cleanup_json cJSON *plan = cJSON_CreateObject();
     json_set(plan, "settings", kubeadm_node_settings());
     json_set_bool(plan, "controlPlane", !joins || json_get(node, "controlPlane"));
+    /* kind reads it from each node's image, so it also counts for a node that joins. */
+    if (emulated_version_parse(json_str_or(cluster, "kubernetesVersion", ""), NULL))
+        move(cluster, "kubernetesVersion", plan, "settings.kubernetesVersion");
     take_address(config, node, plan);
     take_registration(config, node, plan);
     move(node, "patches.directory", json_ensure_object(plan, "pods"), "patches");

@@ -111,6 +111,18 @@ static bool check_registries(const cJSON *registries, struct error **err)
     return true;
 }
 
+static const char *check_gates(const cJSON *gates)
+{
+    const char *shape = "must map names to true or false, as in {ImageVolume: false}";
+    if (!cJSON_IsObject(gates))
+        return shape;
+    const cJSON *gate;
+    cJSON_ArrayForEach (gate, gates)
+        if (!cJSON_IsBool(gate) || name_config_key(gate->string))
+            return shape;
+    return NULL;
+}
+
 static const char *check_plain_value(const struct setting *setting, const cJSON *value)
 {
     int64_t ms = 0;
@@ -130,6 +142,10 @@ static const char *check_plain_value(const struct setting *setting, const cJSON 
         return is_text && component_parse_duration(value->valuestring, &ms) && ms >= 0
                    ? NULL
                    : "must be a duration such as 90s, 30m or 12h";
+    case VERSION: /* which ones exist depends on the release; see node/validation.c */
+        return is_text || cJSON_IsNumber(value) ? NULL : "must be a version such as 1.35";
+    case GATES:
+        return check_gates(value);
     case LIST:
         return check_list(value, setting->check);
     default:

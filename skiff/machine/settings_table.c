@@ -154,6 +154,10 @@ static const char *check_store(const char *text)
 const struct setting settings_table[] = {
     {"clusterName", TEXT, CLUSTER, &freely, "skiff", name_dns_subdomain,
      "the name used in kubeconfigs"},
+    {"kubernetesVersion", VERSION, CLUSTER, &freely, "", NULL,
+     "such as 1.35; if empty, the newest, or on a worker the control planes'"},
+    {"featureGates", GATES, CLUSTER, &freely, "{}", NULL,
+     "for all components, for example {ImageVolume: false}; workers add theirs to the cluster's"},
     {"controlPlaneEndpoint", TEXT, CLUSTER, &freely, "", settings_check_endpoint,
      "a load balancer or DNS name in front of the API, if you have one"},
     {"certificateValidityPeriod", DURATION, CLUSTER, &freely, "8760h", NULL,

@@ -27,7 +27,18 @@ struct change_rule {
 
 struct setting {
     const char *path; /* that of a FLAG is the path of its ARGUMENTS, a dot and its name */
-    enum { TEXT, BOOLEAN, NUMBER, DURATION, LIST, ARGUMENTS, REGISTRIES, FLAG } type;
+    enum {
+        TEXT,
+        BOOLEAN,
+        NUMBER,
+        DURATION,
+        VERSION,
+        LIST,
+        GATES,
+        ARGUMENTS,
+        REGISTRIES,
+        FLAG
+    } type;
     enum setting_scope { MACHINE, CLUSTER } scope; /* a joining machine copies the cluster's */
     const struct change_rule *changes;
     const char *default_value;

@@ -129,6 +129,13 @@ static void add_flags_of_env_file(const struct component *component, cJSON *comm
             command);
 }
 
+/* For a flag that the user gives too. A component merges several lists of gates. */
+static void drop_own_flag(cJSON *own, const char *name)
+{
+    if (!same_text(name, "feature-gates"))
+        cJSON_DeleteItemFromObjectCaseSensitive(own, name);
+}
+
 /* kubeadm's files decide on a kind node, and a flag would override the configuration file. */
 static void add_kubeadm_kubelet_flags(cJSON *own, cJSON *words)
 {
@@ -141,7 +148,7 @@ static void add_kubeadm_kubelet_flags(cJSON *own, cJSON *words)
     const cJSON *word;
     cJSON_ArrayForEach (word, words) {
         cleanup_free char *flag = settings_usual_flag_name(word->valuestring);
-        cJSON_DeleteItemFromObjectCaseSensitive(own, flag + strspn(flag, "-"));
+        drop_own_flag(own, flag + strspn(flag, "-"));
     }
 }
 
@@ -161,7 +168,7 @@ static void add_extra_flags(const struct component *component, const struct mach
             json_map_set_str(own, name, both);
             continue;
         }
-        cJSON_DeleteItemFromObjectCaseSensitive(own, name);
+        drop_own_flag(own, name);
         add_flag(words, name, value);
     }
     if (is(component, "kubelet") && kind_node_is_this_machine())

@@ -1,6 +1,6 @@
 /* The flags that skiff gives each component.
- * A flag of the same name in the component's extraArgs replaces the one that is set here.
- * `skiff init --dry-run` prints the result. */
+ * A flag of the same name in the component's extraArgs replaces the one that is set here, except
+ * that feature gates add up. `skiff init --dry-run` prints the result. */
 #include "skiff/node/flags.h"
 #include <string.h>
 #include "common/base/address.h"
@@ -8,6 +8,7 @@
 #include "common/network/node_resolver.h"
 #include "skiff/base/files.h"
 #include "skiff/machine/address.h"
+#include "skiff/machine/emulation.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/disk_space.h"
 #include "skiff/node/images.h"
@@ -40,6 +41,12 @@ static void set_if_enabled(cJSON *flags, const char *name, const char *value,
 {
     if (settings_bool(machine->settings, setting))
         set(flags, name, value);
+}
+
+static void set_emulation(const struct machine *machine, cJSON *flags)
+{
+    set_and_free(flags, "emulated-version", emulation_version(machine));
+    set_and_free(flags, "feature-gates", emulation_gates(machine));
 }
 
 static bool has_ipv6_address(const struct machine *machine)
@@ -134,6 +141,7 @@ static char *token_issuers(const struct machine *machine)
 
 void flags_of_apiserver(const struct machine *machine, cJSON *flags)
 {
+    set_emulation(machine, flags);
     set_store_client(machine, flags);
     set(flags, "bind-address", has_ipv6_address(machine) ? "::" : "0.0.0.0");
     set(flags, "advertise-address", machine_address(machine));
@@ -183,6 +191,7 @@ static void set_leader_election(cJSON *flags, const struct machine *machine, con
 
 void flags_of_controller_manager(const struct machine *machine, cJSON *flags)
 {
+    set_emulation(machine, flags);
     set(flags, "kubeconfig", CONFIG_DIR "/controller-manager.conf");
     set_health_server(flags);
     set_leader_election(flags, machine, "controllerManager.extraArgs");
@@ -202,6 +211,7 @@ void flags_of_controller_manager(const struct machine *machine, cJSON *flags)
 
 void flags_of_scheduler(const struct machine *machine, cJSON *flags)
 {
+    set_emulation(machine, flags);
     set(flags, "kubeconfig", CONFIG_DIR "/scheduler.conf");
     set_health_server(flags);
     set_leader_election(flags, machine, "scheduler.extraArgs");
@@ -253,6 +263,7 @@ static void set_cni_directory(const struct machine *machine, cJSON *flags)
 
 void flags_of_kubelet(const struct machine *machine, cJSON *flags)
 {
+    set_emulation(machine, flags);
     cleanup_free char *socket = containerd_socket(machine);
     set(flags, "kubeconfig", KUBELET_KUBECONFIG);
     set(flags, "api-servers-file", API_SERVERS_FILE);
@@ -295,6 +306,7 @@ void flags_of_kubelet(const struct machine *machine, cJSON *flags)
 
 void flags_of_proxy(const struct machine *machine, cJSON *flags)
 {
+    set_emulation(machine, flags);
     set(flags, "kubeconfig", PROXY_KUBECONFIG);
     set_if_enabled(flags, "offline-dir", PROXY_OFFLINE_DIR, machine,
                    "nodeRegistration.offlineRestart");

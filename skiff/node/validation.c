@@ -4,10 +4,12 @@
 #include "skiff/node/validation.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/program/features.h"
 #include "skiff/base/component_log.h"
 #include "skiff/base/console.h"
 #include "skiff/base/process.h"
 #include "skiff/base/tree.h"
+#include "skiff/machine/emulation.h"
 #include "skiff/node/components.h"
 #include "skiff/node/containerd.h"
 
@@ -54,6 +56,13 @@ static bool run_check(const struct component *component, const struct machine *m
     return true;
 }
 
+static void print_warnings(const cJSON *warnings)
+{
+    const cJSON *warning;
+    cJSON_ArrayForEach (warning, warnings)
+        console_warn("%s", warning->valuestring);
+}
+
 static bool check_command(const struct component *component, const struct machine *machine,
                           bool with_files, struct error **err)
 {
@@ -64,38 +73,73 @@ static bool check_command(const struct component *component, const struct machin
     bool ok =
         run_check(component, machine, with_files && can_validate ? "--validate-only" : "--version",
                   warnings, err);
-    const cJSON *warning;
-    cJSON_ArrayForEach (warning, warnings)
-        console_warn("%s", warning->valuestring);
+    print_warnings(warnings);
     return ok;
+}
+
+/* The cheapest flag with which a component names all that it ignores. */
+static const char *flag_for_warnings(const struct component *component,
+                                     const struct machine *machine)
+{
+    /* With --validate-only, the kubelet would also warn of what a change cannot reach. */
+    if (same_text(component->name, "kubelet"))
+        return "--preview=/";
+    return settings_find_arg(machine->settings, component->extra_args,
+                             "feature-gates,runtime-config")
+               ? "--validate-only"
+               : "--version";
 }
 
 void validation_list_ignored(const struct machine *machine, cJSON *messages)
 {
-    /* With --validate-only, the kubelet would also warn of what a change cannot reach. */
     for (const struct component *component = components; component->name; component++)
         if (component->extra_args && component_runs_on(component, machine) &&
             cJSON_GetArraySize(json_path(machine->settings, component->extra_args)))
-            run_check(component, machine,
-                      same_text(component->name, "kubelet") ? "--preview=/" : "--version", messages,
-                      NULL);
+            run_check(component, machine, flag_for_warnings(component, machine), messages, NULL);
 }
 
-bool validation_check_proxy_config(const char *path, cJSON *warnings, struct error **err)
+/* Of the components that know the gates, only kube-proxy checks its flags without any certificate.
+ */
+static bool check_with_proxy(const char *subject, const char *version, const char *flag,
+                             const char *value, cJSON *warnings, struct error **err)
 {
     cleanup_free char *program = mem_printf("%s/kube-proxy", paths_programs());
     cleanup_buf struct buf log = {0};
-    if (!process_run_within(TIMEOUT_MS, ARGV(program, "--config", path, "--validate-only"), -1,
-                            &log, err)) {
-        error_wrap(err, "kube-proxy would not start; see KubeProxyConfiguration");
+    if (!process_run_within(
+            TIMEOUT_MS,
+            ARGV(program, "--emulated-version", version, flag, value, "--validate-only"), -1, &log,
+            err)) {
+        error_wrap(err, "kube-proxy would not start; see %s", subject);
         return false;
     }
-    component_log_warnings("KubeProxyConfiguration", log.data, warnings);
+    component_log_warnings(subject, log.data, warnings);
     return true;
+}
+
+bool validation_check_proxy_config(const char *path, const char *version, cJSON *warnings,
+                                   struct error **err)
+{
+    return check_with_proxy("KubeProxyConfiguration", version, "--config", path, warnings, err);
+}
+
+bool validation_check_emulation(const struct machine *machine, struct error **err)
+{
+    cleanup_free char *version = emulation_version(machine), *gates = emulation_gates(machine);
+    if (*version && !emulated_version_parse(version, err)) {
+        error_wrap(err, "kubernetesVersion");
+        return false;
+    }
+    cleanup_json cJSON *warnings = cJSON_CreateArray();
+    bool ok = !*gates ||
+              check_with_proxy("featureGates", version, "--feature-gates", gates, warnings, err);
+    print_warnings(warnings);
+    return ok;
 }
 
 bool validation_check_flags(const struct machine *machine, bool with_files, struct error **err)
 {
+    if (!validation_check_emulation(machine, err))
+        return false;
     for (const struct component *component = components; component->name; component++) {
         if (!component->extra_args || !component_runs_on(component, machine) ||
             check_command(component, machine, with_files, err))

@@ -4,6 +4,8 @@
 
 /* Whether each of our programs that this machine needs can be executed at all. */
 bool validation_check_programs(const struct machine *machine, struct error **err);
+/* Whether these programs emulate the machine's kubernetesVersion. Warns of gates without effect. */
+bool validation_check_emulation(const struct machine *machine, struct error **err);
 /* Lets each component parse its command line. with_files: it also checks the values and reads the
  * configuration files, for which the machine must have been set up. */
 bool validation_check_flags(const struct machine *machine, bool with_files, struct error **err);
@@ -20,4 +22,5 @@ bool validation_try_pod(const struct machine *machine, struct error **err);
 /* Appends to an array what the components say about flags and fields that have no effect. */
 void validation_list_ignored(const struct machine *machine, cJSON *messages);
 /* Checks a KubeProxyConfiguration file, and appends kube-proxy's warnings to an array. */
-bool validation_check_proxy_config(const char *path, cJSON *warnings, struct error **err);
+bool validation_check_proxy_config(const char *path, const char *version, cJSON *warnings,
+                                   struct error **err);

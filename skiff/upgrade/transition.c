@@ -173,7 +173,7 @@ bool transition_check(const struct machine *wanted, struct error **err)
 
 bool transition_check_for_restore(const struct machine *wanted, struct error **err)
 {
-    return check(wanted, false, err);
+    return validation_check_emulation(wanted, err) && check(wanted, false, err);
 }
 
 bool transition_can_return(const struct machine *machine, const cJSON *tried)

@@ -60,7 +60,8 @@ for field in podLogsDir clusterDomain registerWithTaints; do
     check_output "$field there would have no effect, which is reported" "kubeletExtraArgs: .*\"$field\"" upgrade --dry-run
 done
 check_lacks "unlike a field that agrees with Skiff's flag" cgroupDriver upgrade --dry-run
-check_output "an ignored flag is reported too" 'apiServer.extraArgs: .*--runtime-config' change 'apiServer: {extraArgs: {runtime-config: apps/v1=false}}' --dry-run
+check_output "an ignored flag is reported too" 'apiServer.extraArgs: .*--goaway-chance' change 'apiServer: {extraArgs: {goaway-chance: 0.001}}' --dry-run
+check_output "and an API that Skiff lacks" 'apiServer.extraArgs: .*example.com/v1' change 'apiServer: {extraArgs: {runtime-config: example.com/v1=true}}' --dry-run
 check_lacks "but none of Skiff's own" 'xtraArgs: ' change "$(printf '%s\n' {apiServer,controllerManager,scheduler,proxy}': {extraArgs: {v: 1}}' \
     'nodeRegistration: {kubeletExtraArgs: {v: 1}}' 'etcd: {local: {extraArgs: {v: 1}}}')" --dry-run
 check_fails "a flag's rule also holds if it is spelled with underscores" 'root-dir cannot be changed' kubelet_flag 'root_dir: /srv/kubelet'

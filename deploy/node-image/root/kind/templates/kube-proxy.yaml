@@ -50,7 +50,7 @@ spec:
         - name: kube-proxy
           image: skiff.local/node-programs:1
           imagePullPolicy: IfNotPresent
-          command: [/usr/local/bin/kube-proxy, --config=/var/lib/kube-proxy/config.conf, --hostname-override=$(NODE_NAME)]
+          command: [/usr/local/bin/kube-proxy, --config=/var/lib/kube-proxy/config.conf, --hostname-override=$(NODE_NAME), "${VERSION_FLAG}"]
           securityContext: {privileged: true}
           resources: {requests: {cpu: 20m}}
           env:
