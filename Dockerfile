@@ -1,4 +1,5 @@
 # Builds the node image for kind and Docker on any computer that has Docker: docker build --tag skiff.invalid/node .
+# With --build-arg KUBERNETES_VERSION=1.35, it emulates that version.
 ARG BASE=debian:12
 FROM ${BASE} AS build
 WORKDIR /skiff
@@ -6,9 +7,12 @@ COPY deploy deploy
 RUN deploy/install
 COPY . .
 RUN ROOTFS=/node deploy/node-image/build
+ARG KUBERNETES_VERSION
+RUN deploy/node-image/version-layer /version "$KUBERNETES_VERSION"
 
 FROM scratch
 COPY --from=build /node/ /
+COPY --from=build /version/ /
 ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin container=docker KUBECONFIG=/etc/kubernetes/admin.conf
 VOLUME /var
 STOPSIGNAL SIGRTMIN+3

@@ -10,7 +10,7 @@
 #   make test-vm        virtual machines: as hosts of the sandbox, with the package on Debian 13, and on arm64 (long without KVM)
 #   make test-debian    the README's commands on a bare Debian 12 and 13; unit tests on the other release, and a store of members of both
 #   make test-upgrade   upgrades a sandbox of the previous release, built from the git history (FROM=VERSION chooses another)
-#   make conformance    Kubernetes' own conformance tests (FOCUS='sig-cli' chooses; takes long)
+#   make conformance    Kubernetes' own conformance tests (FOCUS='sig-cli' chooses; E2E_TEST=PATH is a newer suite; takes long)
 #   make chaos          half an hour of faults for the store and for a whole cluster
 #   make WERROR=1       compiler warnings are errors, as in make test
 #   make SAN=1          AddressSanitizer + UBSan build, under build/san/
@@ -255,8 +255,8 @@ test-all:
 test-debian:
 	@deploy/install tests/packages.txt && tests/debian/run
 test-kind:
-	@tests/integration/install/kind.sh tutorial objects settings fields docker compose cni restart prepared prepared-docker set-ups
-	@KIND=sid tests/integration/install/kind.sh tutorial objects settings fields cni prepared && tests/kind/apt && tests/kind/dockerfile
+	@tests/integration/install/kind.sh tutorial objects settings fields versions docker compose cni restart prepared prepared-docker set-ups
+	@KIND=sid tests/integration/install/kind.sh tutorial objects settings fields versions cni prepared && tests/kind/apt && tests/kind/dockerfile
 test-release:
 	@tests/release/run
 test-upgrade:

@@ -8,7 +8,7 @@ check_addresses_and_mounts() {
     echo 'systemReserved: {memory: 1Gi}' >"$WORK/data/patches/kubeletconfiguration+merge.yaml"
     check "an address, a port, ranges, mounts and patches for the API and the nodes" up "
 networking: {apiServerAddress: 0.0.0.0, apiServerPort: 16443, podSubnet: 192.168.0.0/16, serviceSubnet: 10.0.0.0/27, dnsSearch: [corp.example]}
-runtimeConfig: {api/alpha: 'false'}
+runtimeConfig: {api/alpha: 'false', example.com/v1: 'true'}
 kubeadmConfigPatches: ['{kind: ClusterConfiguration, controllerManager: {extraArgs: {controllers: \"*,bootstrapsigner,tokencleaner,-ttl\"}}}']
 kubeadmConfigPatchesJSON6902:
   - {group: kubeadm.k8s.io, version: $KUBEADM_VERSION, kind: ClusterConfiguration, patch: '[{op: add, path: /apiServer/certSANs/-, value: api.example}]'}
@@ -40,7 +40,7 @@ nodes:
     run_pod udp "{nodeName: kind-worker, containers: [{name: main, image: name-server, imagePullPolicy: Never,
         ports: [{containerPort: 53, hostPort: 5353, protocol: UDP}]}]}" >/dev/null
     comes_to "a UDP mapping leads to a hostPort" '^192.0.2.77$' dig +short +time=1 +tries=1 -p 15353 @127.0.0.1 name.example
-    check_output "runtimeConfig is named as having no effect" 'runtime-config: "api/alpha=false"' ignored_settings
+    check_output "an API of runtimeConfig that Skiff lacks is named" 'runtime-config.*example.com/v1' ignored_settings
     check_output "and so is a field that the kubelet lacks" topologyManagerPolicy ignored_settings
     remove_containers
 }

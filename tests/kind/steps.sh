@@ -46,7 +46,7 @@ step_settings() {
     comes_to "and other containers" '\{\}' kubectl exec deploy/web -- timeout 20 wget -qO- http://kind-registry.:5000/v2/
     check_output "labels and the KubeletConfiguration apply" '^77$' kubectl get nodes -l tier=front -o 'jsonpath={..capacity.pods}'
     comes_to "extraMounts and extraVolumes give the apiserver its audit policy" '"resource":"deployments"' docker exec one-control-plane cat /var/log/audit/api.log
-    check_output "a setting without effect is named" 'feature-gates: "Imaginary=true" has no effect' kubectl get events --field-selector reason=IgnoredSetting
+    check_output "a setting without effect is named" 'apiServer.extraArgs: .*Imaginary=true' kubectl get events --field-selector reason=IgnoredSetting
     check_fails "an unknown flag stops a second cluster, and is named" 'no-such-flag' create two \
         'kubeadmConfigPatches: ["{kind: ClusterConfiguration, apiServer: {extraArgs: {no-such-flag: x}}}"]'
     docker rm --force kind-registry >/dev/null
@@ -97,11 +97,11 @@ step_restart() {
     delete other
 }
 
-# run_node [OPTION...]: a new container with the volume of the last one.
+# [TAG=...] run_node [OPTION...]: a new container with the volume of the last one.
 run_node() {
     docker rm --force skiff >/dev/null 2>&1
     docker run --detach --name skiff --privileged --env HTTPS_PROXY=http://192.0.2.1:3128 --publish 127.0.0.1:6443:6443 --volume skiff:/var \
-        skiff.invalid/node init "$@" && save_kubeconfig skiff
+        "skiff.invalid/node${TAG:+:$TAG}" init "$@" && save_kubeconfig skiff
 }
 save_kubeconfig() { docker exec "$1" kubeconfig >"$KUBECONFIG" || { docker logs "$1" && return 1; }; }
 
