@@ -42,7 +42,7 @@ plant() { # name, spec, more of metadata
 }
 definition v1 | k apply -f - >/dev/null
 check "a definition is established" k wait crd/plants.garden.example.com --for=condition=established --timeout=10s
-for version in 1.27 1.31 1.33 1.35; do
+for version in 1.27 1.31 1.33 1.35 1.36; do
     one=$(tests/tools/kubectl $version) || {
         fail "kubectl $version is at hand"
         continue

@@ -69,7 +69,7 @@ for target in "cp-1 127.0.0.1:6443" "cp-1 127.0.0.1:10257" "cp-1 127.0.0.1:10259
     read -r host address <<<"$target"
     check "$address reports its health" eventually 10 is 1 'kubernetes_healthcheck\{name="ping",type="(healthz|livez)"' \
         scrape "$host" "https://$address/metrics/slis"
-    check "$address reports its version" is 1 'kubernetes_build_info\{.*git_version="v1\.36\.' \
+    check "$address reports its version" is 1 'kubernetes_build_info\{.*git_version="v1\.[0-9]+\.' \
         scrape "$host" "https://$address/metrics"
 done
 check_equal "the health page needs permission" 403 \

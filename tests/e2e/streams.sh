@@ -122,7 +122,7 @@ END
     timeout 90 script -qec "bash $WORK/terminal" /dev/null <>"$WORK/keys" | tr -d '\r'
 }
 port=25100
-for version in 1.27 1.33 1.35; do
+for version in 1.27 1.33 1.36; do
     echo "-- kubectl $version"
     KUBECTL=$(tests/tools/kubectl $version)
     begin=$(date +%s%N)

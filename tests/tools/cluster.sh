@@ -8,7 +8,7 @@ DEMO_IMAGE=skiff.local/my-nest-app:1
 CONTROL_PLANES=(cp-1 cp-2 cp-3)
 WORKERS=(worker-1 worker-2)
 CONTROL_PLANE_COMPONENTS=(etcd-lite apiserver scheduler controller-manager)
-KUBECTL_VERSIONS=(1.27 1.31 1.33 1.35) # those that the suites about kubectl try
+KUBECTL_VERSIONS=(1.27 1.31 1.33 1.35 1.36) # those that the suites about kubectl try
 # How the addresses of each range begin, and the record types for that family and the other.
 if [ -e build/cluster/ipv6-only ]; then
     HOST_PREFIX=fd00:89:: POD_PREFIX=fd00:10:244: SERVICE_PREFIX=fd00:10:96:: BALANCER_PREFIX=fd00:89:1::
