@@ -43,9 +43,9 @@ step_prepared() {
     check "a cluster with settings of its own" create first "$(
         cat <<'END'
 networking: {podSubnet: 10.77.0.0/16, serviceSubnet: 10.78.0.0/16}
-kubeadmConfigPatches: ["kind: ClusterConfiguration\napiServer: {extraArgs: {event-ttl: 7h}}"]
+kubeadmConfigPatches: ["kind: ClusterConfiguration\nkubernetesVersion: v1.35.0\napiServer: {extraArgs: {event-ttl: 7h}}"]
 END
-    )" && check "is prepared" prepare_cluster first-control-plane{,} || return
+    )" --image skiff.invalid/node:v1.34.0 && check "is prepared" prepare_cluster first-control-plane{,} || return
     kubectl annotate storageclass standard storageclass.kubernetes.io/is-default-class=false --overwrite >/dev/null
     docker exec first-control-plane bash -c 'setsid skiff backup --image killed >/dev/null & until [ -e /var/lib/skiff-node/image/node.tar ] || ((SECONDS > 120)); do sleep 0.02; done
         kill -KILL $(pgrep -P "$(pgrep -P $!)" -x tar) $(pgrep -P $!) $!' 2>/dev/null
@@ -55,6 +55,7 @@ END
     check_output "  its only node has that name" '^second-control-plane kind://docker/second/' kubectl get nodes -o 'jsonpath={..metadata.name} {..providerID}'
     check_lacks "  and no object has the old one" first-control-plane kubectl get all,pv,pvc,configmaps,leases,endpointslices,csinodes --all-namespaces -o yaml
     check_output "  it has the original's flags" event-ttl=7h docker exec second-control-plane cat /etc/kubernetes/manifests/kube-apiserver.yaml
+    comes_to "  and its version" '^v1.35.0$' kubectl get nodes -o 'jsonpath={..kubeletVersion}'
     check_lacks "  kind has not reset its StorageClass" default kubectl get storageclass
     check_copy {second,first}-control-plane
     delete first

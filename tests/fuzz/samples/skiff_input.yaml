@@ -4,6 +4,8 @@
   networking:
     podSubnet: 10.244.0.0/16,fd01::/56 # both families
     backend: vxlan
+  kubernetesVersion: 1.35
+  featureGates: {EnvFiles: false}
   addons: {flow: true}
   apiServer:
     certSANs: ["*.a.test", 10.0.0.1]

@@ -48,7 +48,7 @@ check "an object of a newer kind is created" k create -f /root/binding
 echo "-- lowered"
 must "skiff rollback" on one skiff rollback --yes
 check_version "$oldest"
-check_fails "the object is hidden" NotFound k get --raw $BINDING
+check_fails "the object is hidden" 'NotFound' k get --raw $BINDING
 check "the worker's status is clean" eventually 30 on two skiff status
 check_equal "no container was restarted" "$before" "$(containers)"
 check "the key is rotated" on one skiff rotate-key

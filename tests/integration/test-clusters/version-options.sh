@@ -55,6 +55,6 @@ check_output "a copy has the version" "^$oldest\$" copy -- "${NODE_VERSION[@]}"
 check "and the API" copy --feature-gates ImageVolume=true -- "${BINDING[@]}"
 check_output "or another version" "^$newest\$" copy --kubernetes-version "$newest" -- "${NODE_VERSION[@]}"
 check "it is saved again without the gate" copy --feature-gates MutatingAdmissionPolicy=false --save "$work/snapshot" -- true
-check_fails "which hides the object" NotFound copy -- "${BINDING[@]}"
+check_fails "which hides the object" 'NotFound' copy -- "${BINDING[@]}"
 check "but has not lost it" copy --feature-gates MutatingAdmissionPolicy=true -- "${BINDING[@]}"
 finish
