@@ -113,7 +113,7 @@ static bool check_registries(const cJSON *registries, struct error **err)
 
 static const char *check_gates(const cJSON *gates)
 {
-    const char *shape = "must map names to true or false, as in {ImageVolume: false}";
+    const char *shape = "must map names to true or false, as in {EnvFiles: false}";
     if (!cJSON_IsObject(gates))
         return shape;
     const cJSON *gate;

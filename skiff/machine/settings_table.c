@@ -157,7 +157,7 @@ const struct setting settings_table[] = {
     {"kubernetesVersion", VERSION, CLUSTER, &freely, "", NULL,
      "such as 1.35; if empty, the newest, or on a worker the control planes'"},
     {"featureGates", GATES, CLUSTER, &freely, "{}", NULL,
-     "for all components, for example {ImageVolume: false}; workers add theirs to the cluster's"},
+     "for all components, for example {EnvFiles: false}; workers add theirs to the cluster's"},
     {"controlPlaneEndpoint", TEXT, CLUSTER, &freely, "", settings_check_endpoint,
      "a load balancer or DNS name in front of the API, if you have one"},
     {"certificateValidityPeriod", DURATION, CLUSTER, &freely, "8760h", NULL,

@@ -72,9 +72,9 @@ for pair in //check=/check /a//b/=/a/b /a/./b/../c=/a/c /a%2Fb%20=/a/b%20 /../..
 done
 control_plane_kill "$server"
 
-SKIFF_KUBERNETES_VERSION=1.35 SKIFF_ENVTEST_GC=true start_apiserver "$pki" ca.crt --feature-gates=ImageVolume=false
+SKIFF_KUBERNETES_VERSION=1.35 SKIFF_ENVTEST_GC=true start_apiserver "$pki" ca.crt --feature-gates=EnvFiles=false
 check_equal "SKIFF_KUBERNETES_VERSION" 35 "$(api_get /version .minor)"
-comes_to "the controllers get it, and the suite's gates" 'emulated-version v1.35.0 --feature-gates ImageVolume=false' pgrep -aP "$server"
+comes_to "the controllers get it, and the suite's gates" 'emulated-version v1.35.0 --feature-gates EnvFiles=false' pgrep -aP "$server"
 k create namespace gc >/dev/null
 k -n gc create deployment web --image=web >/dev/null
 k -n gc create -f - >/dev/null <<'END'
