@@ -458,8 +458,7 @@ int main(int argc, char **argv)
     kinds_register();
     if (o.metrics_api)
         kinds_register_metrics();
-    availability_warn();
-    if (!run_apiserver(&o, &err)) {
+    if (!availability_check(&err) || !run_apiserver(&o, &err)) {
         if (o.validate_store)
             fprintf(stderr, "%s\n", error_message(err));
         else

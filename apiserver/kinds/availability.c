@@ -157,8 +157,12 @@ static const char *shortfall(const char *key)
     return why;
 }
 
-void availability_warn(void)
+bool availability_check(struct error **err)
 {
+    if (resource_find("", "v1", "namespaces")->hidden) {
+        error_setf(err, "--runtime-config must leave namespaces on; add api/v1=true");
+        return false;
+    }
     cleanup_buf struct buf problems = {0};
     EACH (setting, settings) {
         const char *why = cJSON_IsTrue(setting) ? shortfall(setting->string) : NULL;
@@ -167,4 +171,5 @@ void availability_warn(void)
     }
     if (problems.len)
         log_warn("Ignoring entries of --runtime-config", "entries", problems.data);
+    return true;
 }

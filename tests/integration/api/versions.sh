@@ -107,4 +107,7 @@ for program in apiserver scheduler controller-manager kubelet; do
     check_fails "$program refuses a version that it cannot emulate" 'emulates Kubernetes 1.34 to 1.37' "build/bin/$program" --emulated-version=1.33
 done
 check_fails "a malformed --runtime-config is refused" 'needs the value true or false' build/bin/apiserver --runtime-config=apps/v1=maybe
+check_fails "and so is one that leaves nothing" 'must leave namespaces on' build/bin/skiff test --runtime-config api/all=false -- true
+check "three groups are enough to run a pod" build/bin/skiff test --nodes 1 --runtime-config api/all=false,api/v1,coordination.k8s.io/v1,storage.k8s.io/v1 -- \
+    sh -c 'build/tools/kubectl run p --image=i && build/tools/kubectl wait --for=condition=Ready pod/p'
 finish
