@@ -184,6 +184,9 @@ void audit_note_outcome(struct audit_record *r, const struct api_request *req)
 {
     if (req->user.impersonated)
         json_set(r->event, "impersonatedUser", api_user_to_json(&req->user));
+    if (req->user.impersonation_constraint)
+        json_set_str(r->event, "authenticationMetadata.impersonationConstraint",
+                     req->user.impersonation_constraint);
     json_set(r->event, "responseStatus.metadata", cJSON_CreateObject());
     json_set_int(r->event, "responseStatus.code", req->status);
     if (req->annotations)

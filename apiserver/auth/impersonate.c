@@ -1,49 +1,12 @@
-/* Acting as somebody else. The real user needs the verb impersonate on each part of the new one:
- * name, groups, uid and extra.
+/* Reads the Impersonate-* headers, and replaces the request's user if that is allowed.
  * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#user-impersonation */
 #include <string.h>
 #include <ctype.h>
-#include "apiserver/auth/auth.h"
+#include "apiserver/auth/impersonation_modes.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
 enum { GROUPS_MAX = 64 };
-
-struct impersonator {
-    const struct api_user *user;
-    unsigned flags; /* for auth_decide */
-};
-
-static bool may_sub(const struct impersonator *u, const char *group, const char *resource,
-                    const char *subresource, const char *ns, const char *name, struct error **err)
-{
-    struct auth_attributes a = {
-        .user = u->user,
-        .verb = "impersonate",
-        .is_resource = true,
-        .group = group,
-        .version = *group ? "v1" : "",
-        .resource = resource,
-        .subresource = subresource,
-        .ns = ns,
-        .name = name,
-        .path = "",
-    };
-    cleanup_buf struct buf reason = {0};
-    enum auth_decision decision = auth_decide(&a, u->flags, &reason, NULL);
-    if (decision == AUTH_UNDECIDED)
-        return auth_must_wait(err);
-    if (decision == AUTH_ALLOW)
-        return true;
-    auth_forbidden(err, &a, buf_str(&reason));
-    return false;
-}
-
-static bool may_impersonate(const struct impersonator *u, const char *group, const char *resource,
-                            const char *ns, const char *name, struct error **err)
-{
-    return may_sub(u, group, resource, "", ns, name, err);
-}
 
 static int hex(char c)
 {
@@ -75,29 +38,6 @@ static void add_extra(void *ctx, const char *rest, const char *value)
     cJSON_AddItemToArray(list, cJSON_CreateString(value));
 }
 
-static bool may_all_extra(const struct impersonator *u, const cJSON *extra, struct error **err)
-{
-    const cJSON *list, *v;
-    cJSON_ArrayForEach(list, extra) cJSON_ArrayForEach(
-        v, list) if (!may_sub(u, "authentication.k8s.io", "userextras", list->string, "",
-                              v->valuestring, err)) return false;
-    return true;
-}
-
-/* "system:serviceaccount:ns:name" -> its parts (caller frees); false if it is no service account.
- */
-static bool service_account_parts(const char *user, char **ns, char **name)
-{
-    if (strncmp(user, SA_USER_PREFIX, sizeof SA_USER_PREFIX - 1) != 0)
-        return false;
-    const char *p = user + sizeof SA_USER_PREFIX - 1, *colon = strchr(p, ':');
-    if (!colon || colon == p || !colon[1] || strchr(colon + 1, ':'))
-        return false;
-    *ns = mem_strndup(p, (size_t)(colon - p));
-    *name = mem_strdup(colon + 1);
-    return true;
-}
-
 static void note_header(void *found, const char *rest, const char *value)
 {
     (void)rest;
@@ -113,12 +53,12 @@ bool auth_impersonate(struct api_request *req, bool may_wait, struct error **err
     if (!asked)
         return true;
     api_note_credential(req);
-    const struct impersonator real = {&req->user, may_wait ? AUTH_MAY_WAIT : 0};
     const char *user = httpd_header(http, "Impersonate-User");
-    const char *groups[GROUPS_MAX + 3] = {0};
+    const char *groups[GROUPS_MAX] = {0};
     size_t n = httpd_header_all(http, "Impersonate-Group", groups, GROUPS_MAX);
     const char *uid = httpd_header(http, "Impersonate-Uid");
-    cleanup_json cJSON *extra = cJSON_CreateObject();
+    cleanup_json cJSON *wanted = cJSON_CreateObject();
+    cJSON *extra = json_ensure_object(wanted, "extra");
     httpd_headers_prefixed(http, "Impersonate-Extra-", add_extra, extra);
     if (!user || !*user) {
         if (n == 0 && !uid && !extra->child)
@@ -133,36 +73,18 @@ bool auth_impersonate(struct api_request *req, bool may_wait, struct error **err
         error_set(err, 400, "BadRequest", "too many groups to impersonate");
         return false;
     }
-    cleanup_free char *sa_ns = NULL, *sa_name = NULL;
-    bool account = service_account_parts(user, &sa_ns, &sa_name);
-    if (!may_impersonate(&real, "", account ? "serviceaccounts" : "users", account ? sa_ns : "",
-                         account ? sa_name : user, err))
-        return false;
+    json_set_str(wanted, "username", user);
+    json_set_str(wanted, "uid", uid);
     for (size_t i = 0; i < n; i++)
-        if (!may_impersonate(&real, "", "groups", "", groups[i], err))
-            return false;
-    if (uid && !may_impersonate(&real, "authentication.k8s.io", "uids", "", uid, err))
+        json_append_str(json_ensure_array(wanted, "groups"), groups[i]);
+    json_omit_empty(wanted);
+    struct auth_attributes request;
+    auth_attributes_of(req, &request);
+    const char *constraint;
+    if (!impersonation_authorize(&request, may_wait ? AUTH_MAY_WAIT : 0, wanted, &constraint, err))
         return false;
-    if (!may_all_extra(&real, extra, err))
-        return false;
-    cleanup_free char *sa_group = account ? mem_printf("system:serviceaccounts:%s", sa_ns) : NULL;
-    if (account && n == 0) {
-        groups[n++] = "system:serviceaccounts";
-        groups[n++] = sa_group;
-    }
-    const char *who = strcmp(user, USER_ANONYMOUS) ? GROUP_AUTHENTICATED : GROUP_UNAUTHENTICATED;
-    bool present = false;
-    for (size_t i = 0; i < n; i++)
-        present |= !strcmp(groups[i], who);
-    if (!present)
-        groups[n++] = who;
-    groups[n] = NULL;
-    api_user_set(&req->user, user, groups);
+    api_user_from_json(&req->user, wanted);
     req->user.impersonated = true;
-    req->user.uid = mem_strdup(uid);
-    if (extra->child) {
-        req->user.extra = extra;
-        extra = NULL;
-    }
+    req->user.impersonation_constraint = constraint;
     return true;
 }

@@ -34,6 +34,7 @@ struct api_user {
     char **groups; /* NULL-terminated; NULL when none */
     cJSON *extra;  /* map of arrays of strings; NULL when none */
     bool impersonated;
+    const char *impersonation_constraint; /* such as "impersonate:user-info"; a literal, or NULL */
     const char *warning; /* about how he has proved who he is; a literal, NULL when none */
 };
 

@@ -6,6 +6,7 @@
 #include "apiserver/kinds/strategy.h"
 #include "apiserver/object/resource.h"
 #include "apiserver/validation/common.h"
+#include "apiserver/validation/domain_path.h"
 #include "common/api/conditions.h"
 #include "common/json/json.h"
 #include "common/json/json_index.h"
@@ -177,21 +178,7 @@ static void check_not_indexed(const cJSON *spec, const struct field_path *p, str
 
 void check_managed_by(const cJSON *by, const struct field_path *p, struct field_errors *e)
 {
-    const char *text = by->valuestring, *slash = strchr(text, '/');
-    static const char path_characters[] =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/-._~%!$&'()*+,;=:";
-    cleanup_free char *host = slash ? mem_strndup(text, (size_t)(slash - text)) : NULL;
-    const char *why = host && *host ? name_dns_subdomain(host) : NULL;
-    if (!*text)
-        field_required(e, p, "");
-    else if (!slash || slash == text || !slash[1])
-        field_invalid_str(e, p, text, "must be a domain-prefixed path (such as \"acme.io/foo\")");
-    else if (why)
-        field_invalid_str(e, p, host, "%s", why);
-    else if (slash[1 + strspn(slash + 1, path_characters)])
-        field_invalid_str(
-            e, p, slash + 1,
-            "Invalid path (regex used for validation is '[A-Za-z0-9/\\-._~%%!$&'()*+,;=:]+')");
+    check_domain_prefixed_path(by->valuestring, p, e);
 }
 
 /* Of jobs and of what CronJobs make them of. */

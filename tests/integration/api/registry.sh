@@ -250,7 +250,7 @@ check_output "who am I" 'kubernetes-admin' k auth whoami
 check_output "may I" '^yes$' k auth can-i delete nodes
 check_output "may another" '^no$' k auth can-i delete nodes --as jane
 check_output "as another" 'User "jane" cannot list resource "pods" in API group "" in the namespace "default"' k get pods --as jane
-check_output "nobody may be another" 'users \\"jane\\" is forbidden: User \\"nobody\\" cannot impersonate resource \\"users\\".* 403' \
+check_output "nobody may be another" 'User \\"nobody\\" cannot impersonate-on:user-info:get path \\"/api\\".* 403' \
     curl -sS --cacert "$work/cp/pki/ca.crt" --cert "$work/cp/pki/nobody.crt" --key "$work/cp/pki/nobody.key" -H 'Impersonate-User: jane' -w ' %{http_code}\n' -A test "$API/api"
 check_output "a bad token is no anonymous" 'Unauthorized.* 401' curl -sS --cacert "$work/cp/pki/ca.crt" -H 'Authorization: Bearer x' -A test -w ' %{http_code}\n' "$API/healthz"
 check_output "still alive after all that" '^ok$' "${CURL[@]}" "$API/healthz"
