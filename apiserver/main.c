@@ -43,6 +43,7 @@
 #include "common/linux/service_notify.h"
 #include "common/program/features.h"
 #include "common/program/validate_only.h"
+#include "common/program/zpages.h"
 #include "common/tls/tls_policy.h"
 #include "common/json/json_arena.h"
 #include "common/confine/confine.h"
@@ -296,6 +297,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         !envtest_choose_api(&o->runtime_config, err) ||
         !features_configure(err) || !availability_configure(o->runtime_config, err))
         return false;
+    zpages_start("apiserver", flags, "/healthz,/livez,/metrics,/readyz,/version");
     if (!o->etcd_servers) {
         error_setf(err, "--etcd-servers is needed");
         return false;

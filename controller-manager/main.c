@@ -17,6 +17,7 @@
 #include "common/json/json_arena.h"
 #include "common/program/features.h"
 #include "common/program/validate_only.h"
+#include "common/program/zpages.h"
 #include "common/trace/span_export.h"
 #include "common/tls/tls_policy.h"
 #include "common/confine/confine.h"
@@ -295,6 +296,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
                                err) ||
         !features_configure(err))
         return false;
+    zpages_start("kube-controller-manager", table, COMPONENT_SERVER_PATHS);
     apply_single_stack_mask(f);
     apply_cloud_provider(f);
     if (!f->kubeconfig)
@@ -427,6 +429,7 @@ int main(int argc, char **argv)
                                                     .key_file = f.tls_private_key_file,
                                                     .client_ca_file = f.client_ca_file,
                                                     .open_paths = f.open_paths,
+                                                    .has_zpages = true,
                                                     .client = p.client};
     if (!p.client || (f.secure_port && !component_serve(&server, &e))) {
         log_error("Cannot start", "err", error_message(e));

@@ -16,6 +16,7 @@
 #include "common/network/local_pods.h"
 #include "common/program/features.h"
 #include "common/program/validate_only.h"
+#include "common/program/zpages.h"
 #include "common/trace/span_export.h"
 #include "kube-proxy/api_servers.h"
 #include "kube-proxy/cleanup.h"
@@ -159,10 +160,12 @@ static bool serve_metrics(struct proxy *p, struct error **err)
     int port;
     if (!*metrics_address)
         return true;
+    zpages_start("kube-proxy", flags, COMPONENT_SERVER_PATHS);
     return read_address("metrics-bind-address", metrics_address, 10249, &host, &port, err) &&
            component_serve(
                &(struct component_server_options){
-                   .bind_address = host, .port = port, .ready = proxy_ready, .userdata = p},
+                   .bind_address = host, .port = port, .ready = proxy_ready, .userdata = p,
+                   .has_zpages = true},
                err);
 }
 

@@ -10,6 +10,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/program/features.h"
+#include "common/program/zpages.h"
 #include "common/trace/span_export.h"
 #include "common/base/text.h"
 #include "common/api/quantity.h"
@@ -873,6 +874,7 @@ int main(int argc, char **argv)
         log_error("Bad configuration", "err", error_message(err));
         return 2;
     }
+    zpages_start("kubelet", flag_table, "/healthz,/metrics,/pods,/stats");
     if (!features_configure(&err) || !tls_policy_validate(&err) || !run_kubelet(&err)) {
         if (flags.try_pod)
             fprintf(stderr, "%.*s\n", (int)strcspn(error_message(err), "\n"), error_message(err));

@@ -13,6 +13,7 @@
 #include "common/json/json_arena.h"
 #include "common/program/features.h"
 #include "common/program/validate_only.h"
+#include "common/program/zpages.h"
 #include "common/trace/span_export.h"
 #include "common/tls/tls_policy.h"
 #include "common/confine/confine.h"
@@ -194,6 +195,7 @@ static struct kube_client *start(const struct config *config, struct error **err
     kube_client_keep_connections(client, WORKERS_MAX + 2);
     span_export_start_client("scheduler", NULL, client);
     scheduler = scheduler_new(client, config);
+    zpages_start("kube-scheduler", flags, COMPONENT_SERVER_PATHS);
     const struct component_server_options serve = {
         .bind_address = options.bind_address,
         .port = (int)options.port,
@@ -204,6 +206,7 @@ static struct kube_client *start(const struct config *config, struct error **err
         .client = client,
         .open_paths = options.open_paths,
         .ready = is_ready,
+        .has_zpages = true,
     };
     return component_serve(&serve, err) ? client : NULL;
 }

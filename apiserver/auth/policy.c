@@ -21,6 +21,8 @@ RULES(public_info) = {
 RULES(monitoring) = {
     URLS("get", "/healthz,/healthz/*,/livez,/livez/*,/metrics,/metrics/slis,/readyz,/readyz/*"),
     RULE("get", "", "nodes/metrics"),
+    {"get", "", "", "", "/flagz", .gate = FEATURE_ComponentFlagz},
+    {"get", "", "", "", "/statusz", .gate = FEATURE_ComponentStatusz},
     RULES_END,
 };
 RULES(basic_user) = {

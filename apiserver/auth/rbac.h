@@ -7,6 +7,7 @@
 #pragma once
 #include <stdbool.h>
 #include "apiserver/auth/auth.h"
+#include "common/program/features.h"
 
 /* Lists are NULL-terminated; NULL is an empty list. */
 struct rbac_rule {
@@ -18,6 +19,8 @@ struct rbac_rule {
  * the core group. */
 struct rbac_rule_text {
     const char *verbs, *groups, *resources, *names, *urls;
+    enum feature gate; /* the rule exists only while this is enabled */
+    int since;         /* and from this minor version on */
 };
 struct rbac_role_text {
     const char *name;
@@ -42,19 +45,19 @@ extern const struct rbac_role_text policy_controllers[]; /* names without that p
 
 #define RULE(verbs, groups, resources)                                                             \
     {                                                                                              \
-        verbs, groups, resources, "", ""                                                           \
+        verbs, groups, resources, "", "", FEATURE_NONE, 0                                          \
     }
 #define NAMED(verbs, groups, resources, names)                                                     \
     {                                                                                              \
-        verbs, groups, resources, names, ""                                                        \
+        verbs, groups, resources, names, "", FEATURE_NONE, 0                                       \
     }
 #define URLS(verbs, urls)                                                                          \
     {                                                                                              \
-        verbs, "", "", "", urls                                                                    \
+        verbs, "", "", "", urls, FEATURE_NONE, 0                                                   \
     }
 #define RULES_END                                                                                  \
     {                                                                                              \
-        NULL, NULL, NULL, NULL, NULL                                                               \
+        NULL, NULL, NULL, NULL, NULL, FEATURE_NONE, 0                                              \
     }
 #define RULES(name) static const struct rbac_rule_text name[]
 #define READ        "get,list,watch"

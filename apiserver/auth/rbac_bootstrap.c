@@ -68,6 +68,8 @@ static cJSON *role_object(const struct rbac_role_text *r, const char *prefix)
     }
     cJSON *rules = cJSON_AddArrayToObject(o, "rules");
     for (const struct rbac_rule_text *t = r->rules; t->verbs; t++) {
+        if (!feature_enabled(t->gate) || emulated_minor() < t->since)
+            continue;
         cJSON *rule = cJSON_CreateObject();
         add_list(rule, "verbs", t->verbs, false);
         add_list(rule, "apiGroups", t->groups, *t->resources != 0);

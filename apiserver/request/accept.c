@@ -6,45 +6,16 @@
 #include "apiserver/request/request.h"
 #include "apiserver/schema/protobuf.h"
 #include "common/base/mem.h"
-
-static char *trim(char *s)
-{
-    while (*s == ' ' || *s == '\t')
-        s++;
-    size_t n = strlen(s);
-    while (n && (s[n - 1] == ' ' || s[n - 1] == '\t'))
-        s[--n] = 0;
-    return s;
-}
+#include "common/http/media_range.h"
 
 /* One media range; false when it is nothing that we make for this resource. */
 static bool parse_range(char *text, const struct resource *r, bool watch, struct api_accept *out,
                         double *q)
 {
-    char *save = NULL;
-    char *type = strtok_r(text, ";", &save);
-    if (!type)
-        return false;
-    type = trim(type);
+    struct media_range range = media_range_parse(text);
+    const char *type = range.type, *as = range.kind, *group = range.group, *version = range.version;
     *out = (struct api_accept){.form = FORM_OBJECT, .meta_version = "v1"};
-    *q = 1;
-    const char *as = "", *group = "", *version = "";
-    for (char *p; (p = strtok_r(NULL, ";", &save));) {
-        char *value = strchr(p, '=');
-        if (!value)
-            continue;
-        *value++ = 0;
-        p = trim(p);
-        value = trim(value);
-        if (!strcmp(p, "as"))
-            as = value;
-        else if (!strcmp(p, "g"))
-            group = value;
-        else if (!strcmp(p, "v"))
-            version = value;
-        else if (!strcmp(p, "q"))
-            *q = strtod(value, NULL);
-    }
+    *q = range.quality;
     if (!strcasecmp(type, PROTOBUF_MEDIA_TYPE))
         out->protobuf = true;
     else if (!strcasecmp(type, "application/yaml"))

@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/program/features.h"
+#include "common/program/zpages.h"
 
 static struct metric *requests, *durations, *objects, *revision, *watchers, *under_way;
 static struct metric *sli_durations, *terminations, *certificate_lives;
@@ -278,6 +279,7 @@ static void reply_index(struct server_request *q)
                                         "/api",
                                         "/api/v1",
                                         "/apis",
+                                        "/flagz",
                                         "/healthz",
                                         "/livez",
                                         "/metrics",
@@ -286,12 +288,14 @@ static void reply_index(struct server_request *q)
                                         "/openapi/v3",
                                         "/openid/v1/jwks",
                                         "/readyz",
+                                        "/statusz",
                                         "/version"};
     cleanup_resource_list const struct resource_list *all = resource_all();
     size_t n = 0;
     char **paths = mem_alloc((ARRAY_LEN(fixed) + 2 * all->count) * sizeof *paths);
     for (size_t i = 0; i < ARRAY_LEN(fixed); i++)
-        paths[n++] = mem_strdup(fixed[i]);
+        if (!one_of(fixed[i], "/flagz,/statusz") || zpages_has(fixed[i]))
+            paths[n++] = mem_strdup(fixed[i]);
     for (size_t i = 0; i < all->count; i++)
         if (*all->items[i]->group) {
             paths[n++] = mem_printf("/apis/%s", all->items[i]->group);
@@ -366,6 +370,13 @@ static bool serve_flow_dump(struct server_request *q)
     return true;
 }
 
+static void reply_zpage(struct server_request *q)
+{
+    struct zpage page = zpage_render(q->pub.info.path, httpd_header(q->pub.http, "Accept"));
+    zpage_reply(&page, api_answered(&q->pub, page.status));
+    request_done(q);
+}
+
 bool health_serve(struct server_request *q)
 {
     const char *path = q->pub.info.path;
@@ -379,6 +390,8 @@ bool health_serve(struct server_request *q)
         storage_consistent(q->pub.storage, reply_slis, q);
     else if (!strcmp(path, "/"))
         reply_index(q);
+    else if (zpages_has(path))
+        reply_zpage(q);
     else
         return false;
     return true;

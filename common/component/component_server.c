@@ -15,6 +15,7 @@
 #include "common/base/address.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/program/zpages.h"
 #include "common/tls/self_signed.h"
 #include "common/base/thread.h"
 #include "common/tls/tls_files.h"
@@ -31,18 +32,19 @@ struct component_server {
     bool (*ready)(void *userdata, struct error **why);
     void *userdata;
     struct component_page page;
-    bool has_client_ca, has_short_paths;
-    bool metrics_are_open, slis_are_open;
+    bool has_client_ca, has_short_paths, has_zpages;
+    char *open_paths;
 };
 
 struct page_request {
     struct component_server *server;
     struct MHD_Connection *connection;
-    const char *path;  /* "/metrics" or "/metrics/slis" */
+    const char *path;  /* of a page that needs credentials */
     const char *token; /* the connection's; NULL until the API is asked about it */
     atomic_int status; /* what came of that, or of rendering the component's own page */
     const char *value; /* of that page's parameter */
     struct buf body;
+    const char *warning; /* the response's header, or NULL */
 };
 
 static enum MHD_Result reply_as(const struct page_request *r, unsigned status, const char *type,
@@ -53,6 +55,8 @@ static enum MHD_Result reply_as(const struct page_request *r, unsigned status, c
     if (!response)
         return MHD_NO;
     MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, type);
+    if (r->warning)
+        MHD_add_response_header(response, "Warning", r->warning);
     enum MHD_Result queued = MHD_queue_response(r->connection, status, response);
     MHD_destroy_response(response);
     return queued;
@@ -74,9 +78,20 @@ static bool is_ready(const struct component_server *s, struct error **why)
     return ready;
 }
 
-/* who: the user, as a refusal begins with him; "" when his name is not known. */
-static enum MHD_Result reply_metrics(const struct page_request *r, int status, const char *who)
+static enum MHD_Result reply_zpage(struct page_request *r)
 {
+    struct zpage page = zpage_render(
+        r->path, MHD_lookup_connection_value(r->connection, MHD_HEADER_KIND, "Accept"));
+    r->body = page.body;
+    r->warning = page.warning;
+    return reply_as(r, (unsigned)page.status, page.content_type, buf_str(&r->body));
+}
+
+/* who: the user, as a refusal begins with him; "" when his name is not known. */
+static enum MHD_Result reply_protected(struct page_request *r, int status, const char *who)
+{
+    if (status == 200 && zpages_has(r->path))
+        return reply_zpage(r);
     cleanup_buf struct buf body = {0};
     if (status == 200) {
         cleanup_error struct error *why = NULL;
@@ -130,20 +145,33 @@ static gnutls_session_t session_of(struct MHD_Connection *connection)
     return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
 }
 
-static enum MHD_Result serve_metrics(struct page_request *r)
+/* As in Kubernetes, a pattern's first slash is optional. */
+static bool lists_path(const char *patterns, const char *path)
+{
+    for (const char *at = patterns ? patterns : ""; *at; at += *at == ',') {
+        at += *at == '/';
+        size_t len = strcspn(at, ",");
+        bool is_prefix = len && at[len - 1] == '*';
+        if (strncmp(at, path + 1, len - is_prefix) == 0 && (is_prefix || !path[len + 1]))
+            return true;
+        at += len;
+    }
+    return false;
+}
+
+static enum MHD_Result serve_protected(struct page_request *r)
 {
     const struct component_server *s = r->server;
     if (r->token)
-        return reply_metrics(r, atomic_load(&r->status), "");
-    bool is_open = strcmp(r->path, "/metrics") == 0 ? s->metrics_are_open : s->slis_are_open;
-    if (is_open || !s->tls ||
+        return reply_protected(r, atomic_load(&r->status), "");
+    if (lists_path(s->open_paths, r->path) || !s->tls ||
         (s->has_client_ca && tls_client_is_allowed(session_of(r->connection), NULL)))
-        return reply_metrics(r, 200, "");
+        return reply_protected(r, 200, "");
     const char *authorization =
         MHD_lookup_connection_value(r->connection, MHD_HEADER_KIND, "Authorization");
     bool token = authorization && !strncasecmp(authorization, "Bearer ", 7);
     if (!token || !s->client)
-        return reply_metrics(r, 403, token ? "" : "User \\\"system:anonymous\\\" ");
+        return reply_protected(r, 403, token ? "" : "User \\\"system:anonymous\\\" ");
     r->token = authorization + 7 + strspn(authorization + 7, " ");
     return suspend_request(r, review_token);
 }
@@ -206,8 +234,9 @@ static enum MHD_Result serve_page(void *server, struct MHD_Connection *connectio
     if (r->server->page.path && !strcmp(path, r->server->page.path))
         return serve_own_page(r);
     r->path = path;
-    if (!strcmp(path, "/metrics") || !strcmp(path, "/metrics/slis"))
-        return serve_metrics(r);
+    if (!strcmp(path, "/metrics") || !strcmp(path, "/metrics/slis") ||
+        (r->server->has_zpages && zpages_has(path)))
+        return serve_protected(r);
     return reply_text(r, 404, "404 page not found\n");
 }
 
@@ -329,20 +358,6 @@ static bool start_daemon(struct component_server *s, const struct component_serv
     return s->listener != NULL;
 }
 
-/* As in Kubernetes, a pattern's first slash is optional. */
-static bool lists_path(const char *patterns, const char *path)
-{
-    for (const char *at = patterns ? patterns : ""; *at; at += *at == ',') {
-        at += *at == '/';
-        size_t len = strcspn(at, ",");
-        bool is_prefix = len && at[len - 1] == '*';
-        if (strncmp(at, path + 1, len - is_prefix) == 0 && (is_prefix || !path[len + 1]))
-            return true;
-        at += len;
-    }
-    return false;
-}
-
 struct component_server *component_serve(const struct component_server_options *o,
                                          struct error **err)
 {
@@ -353,11 +368,12 @@ struct component_server *component_serve(const struct component_server_options *
     s->client = o->client;
     s->userdata = o->userdata;
     s->has_client_ca = o->client_ca_file != NULL;
-    s->metrics_are_open = lists_path(o->open_paths, "/metrics");
-    s->slis_are_open = lists_path(o->open_paths, "/metrics/slis");
+    s->open_paths = mem_strdup(o->open_paths);
+    s->has_zpages = o->has_zpages;
     s->has_short_paths = o->health_port || o->ready_port;
     if ((o->port || s->has_short_paths) && !start_daemon(s, o, err)) {
         tls_files_free(s->tls);
+        free(s->open_paths);
         free(s);
         return NULL;
     }

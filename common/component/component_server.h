@@ -32,7 +32,9 @@ struct component_server_options {
     bool (*ready)(void *userdata, struct error **why); /* /readyz; NULL: ready once started */
     void *userdata;
     struct component_page page;
+    bool has_zpages; /* /flagz and /statusz, protected like /metrics */
 };
+#define COMPONENT_SERVER_PATHS "/healthz,/livez,/metrics,/readyz"
 /* clang-format off */
 #define FLAG_OPEN_PATHS(variable)                                                                  \
     {"authorization-always-allow-paths", FLAG_STRINGS, variable,                                   \

@@ -51,6 +51,7 @@ void server_attributes(const char *method, const char *path, struct server_attri
                                            {"PATCH", "patch"}, {"DELETE", "delete"}};
     static const char *const paths[][2] = {
         {"/stats", "stats"},           {"/metrics", "metrics"}, {"/logs", "log"},
+        {"/statusz", "statusz"},       {"/flagz", "configz"},
         {"/checkpoint", "checkpoint"}, {"/pods", "pods"},       {"/runningPods", "pods"},
         {"/healthz", "healthz"},       {"/livez", "healthz"},   {"/readyz", "healthz"},
         {"/configz", "configz"},
@@ -64,7 +65,7 @@ void server_attributes(const char *method, const char *path, struct server_attri
         if (strncmp(path, paths[i][0], n) != 0 || (path[n] && path[n] != '/'))
             continue;
         bool own =
-            i < 4; /* the older ones stand alone; the finer ones are tried before nodes/proxy */
+            i < 6; /* the first ones stand alone; the finer ones are tried before nodes/proxy */
         out->subresources[0] = paths[i][1];
         out->subresources[1] = own ? NULL : "proxy";
     }

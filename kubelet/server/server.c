@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/program/zpages.h"
 #include "cri-client/logs.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/server/auth.h"
@@ -340,6 +341,12 @@ static void serve_sockets(void *arg)
     sockets_serve(j->k, j->request, httpd_path(j->request) + strlen("/podSockets/"));
 }
 
+static void serve_zpage(struct httpd_request *r)
+{
+    struct zpage page = zpage_render(httpd_path(r), httpd_header(r, "Accept"));
+    zpage_reply(&page, r);
+}
+
 static bool is_get(const struct httpd_request *r)
 {
     return strcmp(httpd_method(r), "GET") == 0 || strcmp(httpd_method(r), "HEAD") == 0;
@@ -359,6 +366,8 @@ static bool dispatch_debugging(struct kubelet *k, struct httpd_request *r)
         pool_run(answering, serve_sockets, mem_dup(&(struct asked){k, r}, sizeof(struct asked)));
     else if (reading_node_logs && (strcmp(path, "/logs") == 0 || strncmp(path, "/logs/", 6) == 0))
         pool_run(reading_node_logs, serve_node_logs, r);
+    else if (zpages_has(path))
+        serve_zpage(r);
     else
         return false;
     return true;
