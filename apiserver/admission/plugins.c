@@ -11,6 +11,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/json/yaml.h"
+#include "common/program/features.h"
 
 static const char *const names[PLUGINS_COUNT] = {
     [CERTIFICATE_APPROVAL] = "CertificateApproval",
@@ -58,8 +59,15 @@ static const char idle[] = "JobValidation,PodGroupProtection,PodGroupWorkloadExi
 /* Constant after admission_configure(). */
 static enum { AS_BY_DEFAULT, ENABLED, DISABLED } state[PLUGINS_COUNT];
 
+static const enum feature gates[PLUGINS_COUNT] = {
+    [MUTATING_ADMISSION_POLICY] = FEATURE_MutatingAdmissionPolicy,
+    [POD_TOPOLOGY_LABELS] = FEATURE_PodTopologyLabelsAdmission,
+};
+
 bool admission_runs(enum admission_plugin plugin)
 {
+    if (!feature_enabled(gates[plugin]))
+        return false;
     return state[plugin] == AS_BY_DEFAULT ? plugin < FIRST_OPTIONAL_PLUGIN
                                           : state[plugin] == ENABLED;
 }

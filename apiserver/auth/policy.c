@@ -63,6 +63,7 @@ RULES(aggregate_to_edit) = {
     RULE(WRITE, "policy", "poddisruptionbudgets"),
     RULE(WRITE, "networking.k8s.io", "ingresses,networkpolicies"),
     RULE(READ_WRITE, "coordination.k8s.io", "leases"),
+    {WRITE, "events.k8s.io", "events", "", "", .since = 35},
     RULE(WRITE, "resource.k8s.io", "resourceclaims,resourceclaimtemplates"),
     RULES_END,
 };
@@ -75,6 +76,7 @@ RULES(aggregate_to_view) = {
          "bindings,events,limitranges,namespaces/status,pods/log,pods/status,"
          "replicationcontrollers/status,resourcequotas,resourcequotas/status"),
     RULE(READ, "", "namespaces"),
+    {READ, "events.k8s.io", "events", "", "", .since = 35},
     RULE(READ, "discovery.k8s.io", "endpointslices"),
     RULE(READ, "apps",
          "controllerrevisions,daemonsets,daemonsets/status,deployments,deployments/scale,"

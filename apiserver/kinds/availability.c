@@ -108,6 +108,10 @@ static void register_resource(struct resource *r)
         r->deprecation =
             mem_printf("%s/%s %s is deprecated in v1.%d+, unavailable in v1.%d+", r->group,
                        r->version, r->kind, lifecycle->deprecated, lifecycle->removed);
+    if (emulated_minor() < r->columns_since) {
+        r->columns = NULL;
+        r->row = NULL;
+    }
     resource_register(r);
 }
 

@@ -88,6 +88,7 @@ struct resource {
                                    never stored (reviews, bindings) */
     const struct schema_type *type;
     const struct resource_column *columns; /* ended by a NULL name; NULL: Name and Age */
+    int columns_since; /* minor version before which it has the default columns, or 0 */
     /* Fills one row: adds exactly as many cells as there are columns. */
     void (*row)(const cJSON *object, cJSON *cells);
     /* The row's conditions as JSON text; NULL hook, or NULL from it: none. */

@@ -82,7 +82,7 @@ static cJSON *bind_change(void *userdata, cJSON *current, const struct stored *s
     if (feature_enabled(FEATURE_ClearingNominatedNodeNameAfterBinding))
         json_remove(pod, "status.nominatedNodeName");
     static const char *const maps[] = {"metadata.annotations", "metadata.labels"};
-    size_t copied = feature_enabled(FEATURE_PodTopologyLabelsAdmission) ? 2 : 1;
+    size_t copied = feature_enabled(FEATURE_PodTopologyLabelsAdmission) ? ARRAY_LEN(maps) : 1;
     for (size_t i = 0; i < copied; i++) {
         const cJSON *given = json_path(b->binding, maps[i]), *item;
         if (!given || !given->child)

@@ -12,6 +12,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/http/tunnel_translation.h"
+#include "common/program/features.h"
 
 enum { COMMAND_MAX = 4096, PORTS_MAX = 64 };
 enum stream { EXEC, ATTACH, PORT_FORWARD };
@@ -22,7 +23,8 @@ static bool may_create(struct write *w, struct error **err)
 {
     struct request_info *info = &w->req->info;
     const char *verb = info->verb;
-    if (!strcmp(verb, "create"))
+    if (!strcmp(verb, "create") ||
+        !feature_enabled(FEATURE_AuthorizePodWebsocketUpgradeCreatePermission))
         return true;
     info->verb = "create";
     bool ok = auth_authorize(w->req, err);

@@ -1,9 +1,11 @@
-/* CustomResourceDefinitions. They are judged in kinds/apiextensions/validation.c, and served by
- * crd/. */
+/* CustomResourceDefinitions: their defaults, their first status and their columns. They are
+ * validated in validation.c, and served by crd/. As in Kubernetes, the server stores the fields
+ * observedGeneration for other controllers, and does not set them itself. */
 #include <ctype.h>
 #include <string.h>
 #include "apiserver/kinds/apiextensions/format_warnings.h"
 #include "apiserver/kinds/kind.h"
+#include "common/api/conditions.h"
 #include "common/base/timefmt.h"
 
 /* Which versions objects may have been stored as. */
@@ -79,6 +81,48 @@ static void definition_begin_deletion(cJSON *crd)
     cJSON_AddItemToArray(conditions, c);
 }
 
+static const struct resource_column columns_definition[] = {
+    COL_NAME,
+    COL("Scope", "Cluster or Namespaced."),
+    COL("Versions", "The versions that are served."),
+    {"Created At", "date", "", "Time when the object was created.", 0},
+    WIDE("Group", "API group of the custom resource."),
+    WIDE("Kind", "Kind of the custom resource."),
+    WIDE("ShortNames", "Abbreviations of its name."),
+    {"Established", "boolean", "", "Whether the custom resource is served.", 1},
+    COL_END,
+};
+
+static void cell_served_versions(cJSON *cells, const cJSON *versions)
+{
+    char **names = mem_alloc(((size_t)cJSON_GetArraySize(versions) + 1) * sizeof *names);
+    size_t count = 0;
+    EACH (v, versions)
+        if (json_bool(v, "served", false))
+            names[count++] = mem_printf("%s%s", json_str_or(v, "name", ""),
+                                        json_bool(v, "storage", false) ? "(storage)" : "");
+    cleanup_buf struct buf text = {0};
+    join_sorted(&text, (const char **)names, count);
+    cell_str(cells, buf_str(&text));
+    text_list_free(names);
+}
+
+static void row_definition(const cJSON *crd, cJSON *cells)
+{
+    cell_name(cells, crd);
+    cell_path(cells, crd, "spec.scope", "");
+    cell_served_versions(cells, json_path(crd, "spec.versions"));
+    cell_path(cells, crd, "metadata.creationTimestamp", "");
+    cell_path(cells, crd, "spec.group", "");
+    cell_path(cells, crd, "spec.names.kind", "");
+    cleanup_buf struct buf names = {0};
+    EACH (name, json_path(crd, "spec.names.shortNames"))
+        if (cJSON_IsString(name))
+            buf_printf(&names, "%s%s", names.len ? "," : "", name->valuestring);
+    cell_str(cells, buf_str(&names));
+    cJSON_AddItemToArray(cells, cJSON_CreateBool(condition_is(crd, "Established", "True")));
+}
+
 static struct resource resource_customresourcedefinitions = {
     .group = "apiextensions.k8s.io",
     .version = "v1",
@@ -90,6 +134,9 @@ static struct resource resource_customresourcedefinitions = {
     .verbs = VERBS_ALL,
     .subresources = SUBRESOURCES(SUB_STATUS),
     .storage_prefix = "apiextensions.k8s.io/customresourcedefinitions",
+    .columns = columns_definition,
+    .row = row_definition,
+    .columns_since = 37,
     .generation = true,
     .has_status = true,
     .prepare = definition_prepare,
