@@ -59,6 +59,8 @@ void admission_clear(struct admission_request *a);
 bool admission_mutate(struct admission_request *a, struct error **err);
 /* When all else about the object is known to be good. */
 bool admission_validate(struct admission_request *a, struct error **err);
+/* Both passes for a token or access review, which only webhooks see. */
+bool admission_call_webhooks(struct admission_request *a, struct error **err);
 
 /* --- for plug-ins --- */
 /* Is it one of these, joined by commas? "pods", "pods/status", "leases.coordination.k8s.io". A star

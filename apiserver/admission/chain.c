@@ -126,6 +126,15 @@ bool admission_validate(struct admission_request *a, struct error **err)
     return true;
 }
 
+bool admission_call_webhooks(struct admission_request *a, struct error **err)
+{
+    if (admission_runs(MUTATING_ADMISSION_WEBHOOK) && !mutating_webhooks_mutate(a, err))
+        return false;
+    a->again = a->changed;
+    return (!a->again || mutating_webhooks_mutate(a, err)) &&
+           (!admission_runs(VALIDATING_ADMISSION_WEBHOOK) || validating_webhooks_validate(a, err));
+}
+
 /* --- for plug-ins --- */
 
 /* What follows the separator and the part in name; name itself for an empty part; else NULL. */

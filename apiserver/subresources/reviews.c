@@ -5,11 +5,21 @@
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/write/write.h"
 #include "common/json/json.h"
+#include "common/program/features.h"
 
 static void reply_complete(struct write *w, const struct schema_type *type, cJSON *object)
 {
     empty_fields_add(type, object);
     api_reply_json(w->req, 201, object);
+}
+
+static bool admit_review(struct write *w, cJSON *review, struct error **err)
+{
+    if (feature_enabled(FEATURE_ExcludeAdmissionWebhookVirtualResources))
+        return true;
+    cleanup_admission struct admission_request a;
+    write_admission(w, ADMISSION_CREATE, NULL, review, NULL, &a);
+    return admission_call_webhooks(&a, err);
 }
 
 void answer_review(struct write *w)
@@ -20,7 +30,7 @@ void answer_review(struct write *w)
                   "only the following media types are accepted: application/json, "
                   "application/yaml, " PROTOBUF_MEDIA_TYPE);
     cleanup_json cJSON *object = !err && w->r->type ? write_decode(w, w->r->type, &err) : NULL;
-    if (!object || !access_review(w->req, object, &err))
+    if (!object || !admit_review(w, object, &err) || !access_review(w->req, object, &err))
         api_reply_error(w->req, err);
     else
         reply_complete(w, w->r->type, object);

@@ -2,6 +2,7 @@
  * ValidatingAdmissionPolicies, ValidatingAdmissionPolicyBindings and
  * ValidatingWebhookConfigurations. */
 #include <string.h>
+#include "apiserver/kinds/admissionregistration/review_rules.h"
 #include "apiserver/kinds/kind.h"
 #include "common/base/strmap.h"
 
@@ -252,6 +253,7 @@ static struct resource resource_mutatingwebhookconfigurations = {
     .generation = true,
     .set_defaults = default_mutatingwebhooks,
     .validate = validate_mutatingwebhookconfiguration,
+    .warnings = review_rules_warn,
     .needs_resource_version = true,
     .any_finalizers = true,
 };
@@ -339,6 +341,7 @@ static struct resource resource_validatingwebhookconfigurations = {
     .generation = true,
     .set_defaults = default_validatingwebhooks,
     .validate = validate_validatingwebhookconfiguration,
+    .warnings = review_rules_warn,
     .needs_resource_version = true,
     .any_finalizers = true,
 };
