@@ -23,6 +23,7 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/json/json_arena.h"
+#include "common/program/features.h"
 
 #define MAX_BODY ((size_t)JSON_TREE_BYTES_MAX)
 
@@ -325,6 +326,7 @@ static struct server_request *new_request(struct api_server *s, struct httpd_req
     q->pub.on_answer = note_answer;
     q->pub.on_body = note_body;
     q->pub.gzip = encodings && strstr(encodings, "gzip") != NULL &&
+                  feature_enabled(FEATURE_APIResponseCompression) &&
                   (!strcmp(q->pub.info.verb, "get") || !strcmp(q->pub.info.verb, "list"));
     set_audit_id(&q->pub);
     return q;

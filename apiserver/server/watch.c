@@ -103,6 +103,7 @@ static void free_ended_watch(struct watch *w)
     cache_unwatch(w->cache, &w->base);
     if (w->audit)
         audit_finish(w->audit, NULL, NULL);
+    watch_gzip_finish(w);
     httpd_stream_end(w->stream);
     watch_free(w);
 }
@@ -287,6 +288,7 @@ void watch_start_stream(struct server_request *q, struct watch *w, size_t queue)
     } else {
         const char *type =
             w->accept.protobuf ? PROTOBUF_MEDIA_TYPE ";stream=watch" : "application/json";
+        watch_gzip_start(w, q);
         w->stream = httpd_stream_start(api_answered(&q->pub, 200), 200, type, queue, on_gone, w);
     }
     w->audit = q->audit;

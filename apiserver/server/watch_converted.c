@@ -133,6 +133,7 @@ static void begin_now(struct server_request *q, struct watch *w, const struct li
         end_with_error(w, err);
     else if (end && !w->over)
         watch_write_bookmark(w, revision, true);
+    watch_gzip_end_initial(w);
     tree_root_unref(root);
 }
 

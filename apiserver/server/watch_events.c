@@ -1,4 +1,6 @@
-/* What a watch writes: events in the form that its client wants. */
+/* What a watch writes: events in the form that its client wants. Watchers of the stored form
+ * share each event's bytes. Tables, metadata, other versions and gzip streams are written for each
+ * watcher separately. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -12,7 +14,10 @@
 
 static void write_text(struct watch *w, struct buf *b)
 {
-    if (!(w->faults ? faulty_watch_write(w, b) : httpd_stream_write(w->stream, b->data, b->len)))
+    if (w->gzip)
+        watch_gzip_write(w, b->data, b->len);
+    else if (!(w->faults ? faulty_watch_write(w, b)
+                         : httpd_stream_write(w->stream, b->data, b->len)))
         w->over = true;
 }
 
@@ -87,8 +92,10 @@ void watch_send(struct watch *w, struct cache_event *e)
         return;
     }
     struct encoded *line = w->accept.protobuf ? cache_event_frame(e, as) : cache_event_line(e, as);
-    if (!httpd_stream_write_shared(w->stream, line->bytes, line->len, encoded_unref,
-                                   encoded_ref(line)))
+    if (w->gzip)
+        watch_gzip_write(w, line->bytes, line->len);
+    else if (!httpd_stream_write_shared(w->stream, line->bytes, line->len, encoded_unref,
+                                        encoded_ref(line)))
         w->over = true;
 }
 
@@ -136,6 +143,10 @@ void watch_send_initial(struct watch *w, struct stored *cached)
     cleanup_stored struct stored *s = stored_unpack(cached);
     if (!watch_shares_bytes(w, s) || w->accept.protobuf) {
         watch_write(w, "ADDED", json_parse(s->json, s->len, NULL));
+        return;
+    }
+    if (w->gzip) {
+        write_line(w, "ADDED", &(struct buf){.data = (char *)s->json, .len = s->len});
         return;
     }
     static const char head[] = "{\"type\":\"ADDED\",\"object\":", tail[] = "}\n";

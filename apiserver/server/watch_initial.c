@@ -53,6 +53,7 @@ static void finish_snapshot(struct snapshot *snapshot, bool complete)
 {
     struct watch *w = snapshot->watch;
     struct cache *cache = w->cache;
+    watch_gzip_end_initial(w);
     cache_lock_watchers(cache);
     if (!complete) {
         w->over = true;

@@ -19,6 +19,7 @@ struct watch {
     struct httpd_stream *stream;
     struct audit_record *audit;  /* of its request; may be NULL */
     struct faulty_watch *faults; /* NULL unless faults are on */
+    struct watch_gzip *gzip;     /* NULL unless the response is encoded */
     char *ns;
     struct object_filter filter;
     struct api_accept accept;
@@ -56,6 +57,14 @@ void watch_send_initial(struct watch *w, struct stored *s);
 void watch_write(struct watch *w, const char *type, cJSON *object);
 void watch_write_error(struct watch *w, const struct error *err);
 void watch_write_bookmark(struct watch *w, uint64_t revision, bool initial_end);
+
+/* --- watch_gzip.c: likewise --- */
+/* Sets w->gzip and the response's headers if this watch is to be compressed. */
+void watch_gzip_start(struct watch *w, const struct server_request *q);
+void watch_gzip_write(struct watch *w, const char *bytes, size_t length);
+/* These two do nothing without w->gzip. The second one frees it. */
+void watch_gzip_end_initial(struct watch *w);
+void watch_gzip_finish(struct watch *w);
 
 /* --- watch.c --- */
 /* What is known until the stream starts. */
