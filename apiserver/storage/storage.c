@@ -729,6 +729,38 @@ struct stored *storage_delete(struct storage *s, const struct resource *r, const
     return NULL;
 }
 
+static bool require_unreadable(const struct cache *c, const struct resource *r, const char *key,
+                               const char *name, struct current *now, struct error **err)
+{
+    if (!now->exists) {
+        api_error_not_found(err, r, name);
+        return false;
+    }
+    cleanup_stored struct stored *object = open_current(c, r, key, now, NULL);
+    if (object)
+        api_error_conflict(err, r, name,
+                           "unsafe deletion is not allowed because the object is decodable from storage");
+    return !object;
+}
+
+bool storage_delete_unreadable(struct storage *s, const struct resource *r, const char *ns,
+                               const char *name, bool dry_run, struct error **err)
+{
+    struct cache *c = need_cache(s, r, err);
+    if (!c)
+        return false;
+    cleanup_free char *key = object_key(c, ns, name);
+    struct current now = {0};
+    enum commit result = fetch(s, key, &now, err) ? COMMIT_MISMATCH : COMMIT_ERROR;
+    while (result == COMMIT_MISMATCH && require_unreadable(c, r, key, name, &now, err)) {
+        struct change change = {.key = key, .expect = now.revision};
+        uint64_t revision;
+        result = dry_run ? COMMIT_DONE : commit(s, &change, &revision, &now, err);
+    }
+    current_clear(&now);
+    return result == COMMIT_DONE;
+}
+
 bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv, bool is_newest,
                      struct stored **object, struct error **err)
 {

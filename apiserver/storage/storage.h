@@ -57,6 +57,9 @@ struct storage_update {
 };
 struct stored *storage_update(struct storage *s, const struct resource *r, const char *ns,
                               const char *name, struct storage_update *u, struct error **err);
+/* Deletes an object only if its stored value cannot be decrypted or decoded; 409 otherwise. */
+bool storage_delete_unreadable(struct storage *s, const struct resource *r, const char *ns,
+                               const char *name, bool dry_run, struct error **err);
 /* Deletes if uid and revision match (NULL / 0: any). Claims are released in the same transaction.
  * Returns the last state. */
 struct stored *storage_delete(struct storage *s, const struct resource *r, const char *ns,

@@ -2,9 +2,12 @@
  * must not look absent, or the garbage collector would act on it: reads that would contain one fail
  * until it can be decrypted, is written again or is deleted. */
 #include "apiserver/encryption/encryption.h"
+#include "apiserver/object/status.h"
 #include "apiserver/storage/cacher_internal.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/json/json.h"
+#include "common/program/features.h"
 
 struct unreadable {
     char *resource, *key, *why;
@@ -123,6 +126,30 @@ static const struct unreadable *find_with_prefix(const struct storage *s, const 
     return NULL;
 }
 
+/* Names the objects, so that an administrator can delete them. */
+static void set_list_error(const struct cache *c, const char *prefix, const char *why,
+                           struct error **err)
+{
+    enum { CAUSES_MAX = 100 };
+    cJSON *causes = cJSON_CreateArray();
+    int count = 0;
+    STRMAP_EACH (entry, &c->storage->unreadable) {
+        const struct unreadable *u = entry->value;
+        if (!text_after(u->key, prefix))
+            continue;
+        cJSON *cause = cJSON_CreateObject();
+        json_set_str(cause, "reason", "UnexpectedServerResponse");
+        json_set_str(cause, "message", u->why);
+        json_set_str(cause, "field", u->key);
+        cJSON_AddItemToArray(causes, cause);
+        if (++count == CAUSES_MAX)
+            break;
+    }
+    error_set(err, 500, "StorageReadError", "failed to read one or more %s from the storage: %s",
+              c->name, why);
+    (*err)->details = api_error_details(c->resource, "list", causes);
+}
+
 bool cache_readable(const struct cache *c, const char *ns, const char *name, struct error **err)
 {
     struct storage *s = c->storage;
@@ -134,7 +161,9 @@ bool cache_readable(const struct cache *c, const char *ns, const char *name, str
     pthread_mutex_lock(&s->unreadable_mutex);
     const struct unreadable *u =
         *name ? strmap_get(&s->unreadable, key.data) : find_with_prefix(s, &key);
-    if (u)
+    if (u && err && !*name && feature_enabled(FEATURE_AllowUnsafeMalformedObjectDeletion))
+        set_list_error(c, key.data, u->why, err);
+    else if (u)
         error_setf(err, "%s", u->why);
     pthread_mutex_unlock(&s->unreadable_mutex);
     return !u;

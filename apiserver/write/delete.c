@@ -14,6 +14,7 @@
 #include "apiserver/request/query.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/storage/cacher.h"
+#include "apiserver/write/unsafe_delete.h"
 #include "apiserver/write/write.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -59,6 +60,7 @@ static bool from_body(const cJSON *body, struct delete_options *o, struct error 
     o->propagation = mem_strdup(json_str(body, "propagationPolicy"));
     if (cJSON_IsBool(json_get(body, "orphanDependents")))
         o->orphan_dependents = json_bool(body, "orphanDependents", false);
+    o->is_unsafe = json_bool(body, UNSAFE_DELETE_OPTION, false);
     const cJSON *dry;
     cJSON_ArrayForEach (dry, json_get(body, "dryRun")) {
         if (cJSON_IsString(dry) && !strcmp(dry->valuestring, "All")) {
@@ -93,6 +95,8 @@ static bool from_query(const char *(*get)(void *, const char *), void *ctx,
     const char *orphan = get(ctx, "orphanDependents");
     if (orphan && *orphan)
         o->orphan_dependents = query_is_true(orphan);
+    const char *unsafe = get(ctx, UNSAFE_DELETE_OPTION);
+    o->is_unsafe = unsafe && *unsafe && query_is_true(unsafe);
     return true;
 }
 
@@ -131,6 +135,21 @@ static bool options_of(struct write *w, struct delete_options *out, struct error
     cleanup_json cJSON *body = write_decode(w, schema_find("", "v1", "DeleteOptions"), err);
     w->field_validation = asked;
     return body && delete_options_from_json(body, out, err);
+}
+
+/* False if the request has been answered. */
+static bool begin_request(struct write *w, struct delete_options *options)
+{
+    cleanup_error struct error *err = NULL;
+    if (!options_of(w, options, &err)) {
+        api_reply_error(w->req, err);
+        return false;
+    }
+    if (!unsafe_delete_is_asked(options))
+        return true;
+    unsafe_delete(w, options);
+    delete_options_clear(options);
+    return false;
 }
 
 /* --- what that does to an object --- */
@@ -383,10 +402,8 @@ void write_delete(struct write *w)
 {
     cleanup_error struct error *err = NULL;
     struct delete_options options;
-    if (!options_of(w, &options, &err)) {
-        api_reply_error(w->req, err);
+    if (!begin_request(w, &options))
         return;
-    }
     enum delete_outcome outcome;
     cleanup_json cJSON *last = NULL;
     bool ok = delete_object(w, &options, &outcome, &last, &err);
@@ -487,10 +504,8 @@ void write_delete_collection(struct write *w)
 {
     cleanup_error struct error *err = NULL;
     struct delete_options options;
-    if (!options_of(w, &options, &err)) {
-        api_reply_error(w->req, err);
+    if (!begin_request(w, &options))
         return;
-    }
     cleanup_json cJSON *list = cJSON_CreateObject();
     cleanup_free char *kind = resource_list_kind(w->r);
     cleanup_free char *api_version = group_version_text(w->r->group, w->r->version);

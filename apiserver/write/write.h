@@ -123,6 +123,7 @@ struct delete_options {
     char *propagation;            /* or NULL */
     int orphan_dependents;        /* -1: not said */
     bool dry_run;
+    bool is_unsafe; /* unsafe_delete.h */
 };
 void delete_options_clear(struct delete_options *o);
 bool delete_options_from_query(const char *(*get)(void *ctx, const char *name), void *ctx,
