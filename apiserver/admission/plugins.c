@@ -5,6 +5,7 @@
 #include <string.h>
 #include "apiserver/admission/configured.h"
 #include "apiserver/admission/event_rate_limit.h"
+#include "apiserver/admission/manifests.h"
 #include "apiserver/admission/pod_security.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
@@ -188,6 +189,22 @@ static bool configure_plugin(const struct configurable *c, cJSON *parts, struct 
     return false;
 }
 
+/* Removes the parts that name a directory of manifests. */
+static bool configure_manifests(cJSON *parts, struct error **err)
+{
+    for (enum admission_plugin i = 0; i < PLUGINS_COUNT; i++) {
+        const cJSON *part = json_get(parts, names[i]);
+        if (!admission_runs(i) || !json_get(part, "staticManifestsDir"))
+            continue;
+        if (!manifests_configure(names[i], part, err)) {
+            error_wrap(err, "--admission-control-config-file: plugin \"%s\"", names[i]);
+            return false;
+        }
+        json_remove(parts, names[i]);
+    }
+    return true;
+}
+
 bool admission_configure(const struct admission_flags *flags, struct error **err)
 {
     const char *path = flags->config_file;
@@ -198,6 +215,8 @@ bool admission_configure(const struct admission_flags *flags, struct error **err
         if (admission_runs(configurable[i].plugin) &&
             !configure_plugin(&configurable[i], parts, err))
             return false;
+    if (!configure_manifests(parts, err))
+        return false;
     for (const cJSON *part = parts->child; part; part = part->next)
         log_warn("Ignoring the configuration of an admission plugin", "plugin", part->string);
     if (!admission_runs(NAMESPACE_LIFECYCLE))

@@ -52,6 +52,16 @@ void policies_start(struct storage *storage);
 struct policy_list *policies_hold(bool mutating);
 struct binding_list *policy_bindings_hold(bool mutating);
 
+/* Those from files, which are replaced together. Either list may be NULL. */
+struct static_policies {
+    struct compiled compiled;
+    struct policy_list *policies;
+    struct binding_list *bindings;
+};
+/* Copies the arrays, which are in the order of names. */
+void policies_set_static(bool mutating, const cJSON *policy_objects, const cJSON *binding_objects);
+struct static_policies *static_policies_hold(bool mutating); /* as above */
+
 /* --- policy_match.c: which of them a write concerns --- */
 /* A policy runs once for each binding and object of parameters. */
 struct invocation {
@@ -68,6 +78,7 @@ struct invocations {
     /* What the items refer to; held. */
     struct policy_list *policies;
     struct binding_list *bindings;
+    struct static_policies *from_files;
     const struct resource_list *served;
 };
 /* Fills *out, which is zeroed. */

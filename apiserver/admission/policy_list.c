@@ -3,6 +3,7 @@
  * its entries point into; an empty one is NULL. Bindings are sorted by policy, then by name. */
 #include <string.h>
 #include "apiserver/admission/policy.h"
+#include "apiserver/config/reload.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
@@ -151,4 +152,31 @@ struct policy_list *policies_hold(bool mutating)
 struct binding_list *policy_bindings_hold(bool mutating)
 {
     return (struct binding_list *)followed_hold(&bindings[mutating]);
+}
+
+static struct config_slot from_files[] = {{.mutex = PTHREAD_MUTEX_INITIALIZER},
+                                          {.mutex = PTHREAD_MUTEX_INITIALIZER}};
+static atomic_bool has_files; /* spares other servers the lock */
+
+static void free_static(struct compiled *c)
+{
+    struct static_policies *s = (struct static_policies *)c;
+    compiled_release((struct compiled *)s->policies);
+    compiled_release((struct compiled *)s->bindings);
+    free(s);
+}
+
+void policies_set_static(bool mutating, const cJSON *policy_objects, const cJSON *binding_objects)
+{
+    struct static_policies *s = mem_alloc(sizeof *s);
+    s->compiled.free = free_static;
+    s->policies = (struct policy_list *)compile_policies(json_dup(policy_objects));
+    s->bindings = (struct binding_list *)compile_bindings(json_dup(binding_objects));
+    config_replace(&from_files[mutating], &s->compiled);
+    has_files = true;
+}
+
+struct static_policies *static_policies_hold(bool mutating)
+{
+    return has_files ? (struct static_policies *)config_hold(&from_files[mutating]) : NULL;
 }

@@ -70,16 +70,16 @@ static bool is_exempt(const struct resource *r)
     return !strcmp(r->group, POLICY_GROUP) && strstr(r->kind, "AdmissionPolicy");
 }
 
-void invocations_find(struct admission_request *a, bool mutating, struct invocations *out)
+static void match_all(struct admission_request *a, const struct policy_list *policies,
+                      const struct binding_list *bindings, struct invocations *out)
 {
-    out->bindings = policy_bindings_hold(mutating);
-    out->policies = out->bindings && !is_exempt(a->r) ? policies_hold(mutating) : NULL;
-    if (!out->policies)
+    if (!policies || !bindings)
         return;
-    out->served = resource_all();
-    const struct policy_binding *b = out->bindings->items, *end = b + out->bindings->count;
-    for (size_t i = 0; i < out->policies->count; i++) {
-        const struct policy *p = &out->policies->items[i];
+    if (!out->served)
+        out->served = resource_all();
+    const struct policy_binding *b = bindings->items, *end = b + bindings->count;
+    for (size_t i = 0; i < policies->count; i++) {
+        const struct policy *p = &policies->items[i];
         while (b < end && strcmp(b->policy_name, p->name) < 0)
             b++;
         const struct policy_binding *first = b;
@@ -88,6 +88,16 @@ void invocations_find(struct admission_request *a, bool mutating, struct invocat
         if (b > first)
             match_policy(a, p, first, (size_t)(b - first), out);
     }
+}
+
+void invocations_find(struct admission_request *a, bool mutating, struct invocations *out)
+{
+    out->from_files = static_policies_hold(mutating);
+    if (out->from_files)
+        match_all(a, out->from_files->policies, out->from_files->bindings, out);
+    out->bindings = policy_bindings_hold(mutating);
+    out->policies = out->bindings && !is_exempt(a->r) ? policies_hold(mutating) : NULL;
+    match_all(a, out->policies, out->bindings, out);
 }
 
 void invocations_clear(struct invocations *list)
@@ -99,6 +109,7 @@ void invocations_clear(struct invocations *list)
     free(list->items);
     compiled_release((struct compiled *)list->policies);
     compiled_release((struct compiled *)list->bindings);
+    compiled_release((struct compiled *)list->from_files);
     if (list->served)
         resource_list_release(list->served);
 }

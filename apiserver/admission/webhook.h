@@ -19,6 +19,7 @@ struct webhook {
     struct match match;
     struct expressions conditions;
     bool mutating;
+    bool is_static;        /* from a file */
     bool ignores_failures; /* failurePolicy */
     bool takes_dry_runs;   /* sideEffects */
     bool reinvoked;        /* reinvocationPolicy */
@@ -35,14 +36,14 @@ struct webhook_list {
     struct webhook items[];
 };
 void webhooks_start(struct storage *storage);
+/* Replaces those from files, which are called first. Copies the array. */
+void webhooks_set_static(bool mutating, const cJSON *configurations);
 /* Held until released (compiled_release); NULL: there are none. */
 struct webhook_list *webhooks_hold(bool mutating);
 struct webhook_list *webhook_list_new(cJSON *configurations_taken,
                                       bool mutating); /* NULL: there are none */
 
 /* --- webhook_match.c --- */
-/* Configurations of admission itself are no webhook's business: a bad one could never be mended. */
-bool webhooks_see(const struct admission_request *a);
 /* Whether h is to be asked: *shown is the resource in whose form it wants to see the object, or
  * NULL. Borrowed: it is served at the moment, like a->r. False with an error when that cannot be
  * told. */

@@ -7,14 +7,36 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 
+static pthread_mutex_t static_mutex = PTHREAD_MUTEX_INITIALIZER;
+static cJSON *static_configurations[2]; /* by whether they mutate */
+
+static struct compiled *compile_with_static(cJSON *configurations, bool of_mutating)
+{
+    const cJSON *first_stored = configurations->child;
+    int index = 0;
+    pthread_mutex_lock(&static_mutex);
+    EACH (configuration, static_configurations[of_mutating])
+        json_array_insert(configurations, index++, json_dup(configuration));
+    pthread_mutex_unlock(&static_mutex);
+    struct webhook_list *list = webhook_list_new(configurations, of_mutating);
+    if (!list)
+        return NULL;
+    /* By address: a stored configuration may have the same name. */
+    struct webhook *hook = list->items, *end = hook + list->count;
+    for (const cJSON *c = configurations->child; c && c != first_stored; c = c->next)
+        for (; hook < end && hook->configuration == json_str(c, "metadata.name"); hook++)
+            hook->is_static = true;
+    return (struct compiled *)list;
+}
+
 static struct compiled *compile_mutating(cJSON *configurations)
 {
-    return (struct compiled *)webhook_list_new(configurations, true);
+    return compile_with_static(configurations, true);
 }
 
 static struct compiled *compile_validating(cJSON *configurations)
 {
-    return (struct compiled *)webhook_list_new(configurations, false);
+    return compile_with_static(configurations, false);
 }
 
 static struct followed mutating = {.group = "admissionregistration.k8s.io",
@@ -28,6 +50,15 @@ void webhooks_start(struct storage *storage)
 {
     followed_start(&mutating, storage);
     followed_start(&validating, storage);
+}
+
+void webhooks_set_static(bool of_mutating, const cJSON *configurations)
+{
+    pthread_mutex_lock(&static_mutex);
+    cJSON_Delete(static_configurations[of_mutating]);
+    static_configurations[of_mutating] = json_dup(configurations);
+    pthread_mutex_unlock(&static_mutex);
+    atomic_store(&(of_mutating ? &mutating : &validating)->follower.changed, true);
 }
 
 struct webhook_list *webhooks_hold(bool of_mutating)

@@ -141,7 +141,7 @@ bool mutating_webhooks_mutate(struct admission_request *a, struct error **err)
     if (!a->rounds && !a->again)
         a->rounds = rounds_new();
     struct webhook_rounds *r = a->rounds;
-    if (!r || !webhooks_see(a))
+    if (!r)
         return true;
     if (a->again && r->last && !json_equal(r->last, a->object))
         note_change(r); /* built-in plug-ins have changed it since */

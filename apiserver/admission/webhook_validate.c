@@ -100,15 +100,12 @@ bool validating_webhooks_validate(struct admission_request *a, struct error **er
     struct webhook_list *hooks = webhooks_hold(false);
     if (!hooks)
         return true;
-    bool ok = true;
-    if (webhooks_see(a)) {
-        cleanup_resource_list const struct resource_list *served = resource_all();
-        cleanup_free struct webhook_question *questions =
-            mem_alloc(sizeof *questions * (hooks->count + 1));
-        size_t count = 0;
-        ok = select_hooks(hooks, a, served, questions, &count, err) &&
-             (!count || show_and_ask(questions, count, a, err));
-    }
+    cleanup_resource_list const struct resource_list *served = resource_all();
+    cleanup_free struct webhook_question *questions =
+        mem_alloc(sizeof *questions * (hooks->count + 1));
+    size_t count = 0;
+    bool ok = select_hooks(hooks, a, served, questions, &count, err) &&
+              (!count || show_and_ask(questions, count, a, err));
     compiled_release(&hooks->compiled);
     return ok;
 }

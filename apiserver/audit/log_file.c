@@ -2,7 +2,6 @@
  *
  * A full audit.log becomes audit-2026-11-24T10-26-08.123.log, as in Kubernetes. Old files are
  * compressed and removed on a thread of their own, since requests may be waiting for the writer. */
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <zlib.h>
@@ -13,7 +12,6 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "common/base/broker.h"
-#include "common/base/sort.h"
 
 #define STAMP "%Y-%m-%dT%H-%M-%S"
 
@@ -77,31 +75,14 @@ static void compress_backup(const char *path)
     broker_unlink(ok ? path : partial);
 }
 
-/* Sorted. scandir() would open the directory itself, which a confined server may not. */
-static char **list_folder(const char *folder, size_t *count)
-{
-    char **names = NULL;
-    cleanup_close int fd = broker_open(folder);
-    DIR *directory = fd < 0 ? NULL : fdopendir(fd);
-    if (!directory)
-        return NULL;
-    fd = -1;
-    for (const struct dirent *entry; (entry = readdir(directory));) {
-        ARRAY_GROW(names, *count);
-        names[(*count)++] = mem_strdup(entry->d_name);
-    }
-    closedir(directory);
-    if (names)
-        array_sort(names, *count, sizeof *names, text_compare);
-    return names;
-}
-
 static void *clean_backups(void *arg)
 {
     const struct audit_log *log = arg;
     const struct audit_options *o = log->options;
     size_t count = 0;
-    char **files = list_folder(log->folder, &count);
+    char **files = broker_list(log->folder);
+    while (files && files[count])
+        count++;
     int64_t backups = 0;
     while (count > 0) {
         cleanup_free char *name = files[--count];

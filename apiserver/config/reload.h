@@ -19,3 +19,13 @@ void config_replace(struct config_slot *slot, struct compiled *fresh);
  * apiserver_<what>_config_controller_automatic_reloads_total. The strings are borrowed for ever. */
 bool config_follow(const char *what, const char *path,
                    bool (*apply)(const char *text, struct error **err), struct error **err);
+
+/* The same for a configuration that is not one file. */
+struct config_source {
+    const char *what, *path;
+    const char *plugin; /* a label of the metrics, or NULL */
+    char *(*read)(const char *path, struct error **err);
+    bool (*apply)(const struct config_source *source, const char *text, struct error **err);
+};
+/* The source is borrowed for ever. */
+bool config_follow_source(const struct config_source *source, struct error **err);

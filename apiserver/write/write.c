@@ -3,6 +3,7 @@
  * a JSON or YAML body, validating, and answering in the version that the client asked for. */
 #include <string.h>
 #include <strings.h>
+#include "apiserver/admission/manifests.h"
 #include "apiserver/apply/empty_fields.h"
 #include "apiserver/crd/custom.h"
 #include "apiserver/object/validate.h"
@@ -105,6 +106,7 @@ bool write_validate(struct api_request *req, const struct resource *r, const cJS
     }
     cleanup_field_errors struct field_errors errors = {0};
     validate_object(stored ? r->stored_as : r, object, old, sub, &errors);
+    manifest_names_reserve(r, object, !old, &errors);
     for (size_t i = 0; i < errors.warning_count; i++)
         api_warn(req, errors.warnings[i]);
     const char *kind = r->origin ? json_str_or(object, "kind", r->kind) : r->kind;

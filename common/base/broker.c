@@ -2,6 +2,7 @@
  * A file is opened directly if its permissions allow that, and by the broker otherwise.
  * Each request has a socket of its own for the reply, so threads need no lock. */
 #include "common/base/broker.h"
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -13,6 +14,8 @@
 #include "common/base/descriptor_message.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/sort.h"
+#include "common/base/text.h"
 
 static bool has_broker;
 
@@ -133,6 +136,26 @@ int broker_stat(const char *path, struct stat *status)
         return 0;
     cleanup_close int fd = needs_broker(path) ? ask_broker(BROKER_OPEN, path, "") : -1;
     return fd < 0 ? -1 : fstat(fd, status);
+}
+
+char **broker_list(const char *path)
+{
+    cleanup_close int fd = broker_open(path);
+    DIR *directory = fd < 0 ? NULL : fdopendir(fd);
+    if (!directory)
+        return NULL;
+    fd = -1;
+    char **names = NULL;
+    size_t count = 0;
+    for (const struct dirent *entry; (entry = readdir(directory));) {
+        ARRAY_GROW(names, count);
+        names[count++] = mem_strdup(entry->d_name);
+    }
+    closedir(directory);
+    array_sort(names, count, sizeof *names, text_compare);
+    ARRAY_GROW(names, count);
+    names[count] = NULL;
+    return names;
 }
 
 int broker_connect(const char *path)

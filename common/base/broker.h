@@ -9,6 +9,8 @@
 
 int broker_open(const char *path); /* for reading */
 int broker_stat(const char *path, struct stat *status);
+/* The sorted names in a directory, for text_list_free(); NULL with errno. */
+char **broker_list(const char *path);
 /* Both return a non-blocking Unix stream socket. Only the owner may connect to a listening one. */
 int broker_connect(const char *path);
 int broker_listen(const char *path);

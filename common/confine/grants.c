@@ -76,6 +76,7 @@ void grants_init(struct grants *grants, char *const *argv, char *const *environm
 {
     *grants = (struct grants){.files = cJSON_CreateArray(),
                               .configurations = cJSON_CreateArray(),
+                              .manifests = cJSON_CreateArray(),
                               .servers = cJSON_CreateArray(),
                               .listeners = cJSON_CreateArray()};
     for (; *argv; argv++)
@@ -90,6 +91,7 @@ void grants_clear(struct grants *grants)
 {
     cJSON_Delete(grants->files);
     cJSON_Delete(grants->configurations);
+    cJSON_Delete(grants->manifests);
     cJSON_Delete(grants->servers);
     cJSON_Delete(grants->listeners);
     free(grants->audit_log);
@@ -122,6 +124,8 @@ static void add_named_paths(struct grants *grants, const cJSON *node, const char
         else if (one_of(key, CONFIGURATION_KEYS) ||
                  (same_text(key, "path") && json_get(node, "name"))) /* an admission plugin */
             add_named_path(grants->configurations, value, file);
+        else if (same_text(key, "staticManifestsDir"))
+            add_path(grants->manifests, value);
         else if (same_text(key, "endpoint"))
             add_path(grants->servers, text_after(value, "unix://"));
     }
@@ -161,13 +165,28 @@ static bool is_audit_directory(const char *log, const char *path)
     return directory && same_text(*directory ? directory : "./", path);
 }
 
+bool grants_is_manifest_name(const char *name)
+{
+    return matches("*.@(yaml|yml|json)", name);
+}
+
+/* One of the directories, or a manifest directly in it. */
+static bool is_of_manifests(const cJSON *directories, const char *path)
+{
+    int length = directory_length(path);
+    cleanup_free char *parent = mem_strndup(path, length ? (size_t)length - 1 : 0);
+    return json_has_str(directories, path) ||
+           (json_has_str(directories, parent) && grants_is_manifest_name(path + length));
+}
+
 static bool is_granted(const struct grants *grants, const struct broker_request *request)
 {
     const char *path = request->path, *log = grants->audit_log;
     switch (request->operation) {
     case BROKER_OPEN:
         return json_has_str(grants->files, path) || json_has_str(grants->configurations, path) ||
-               is_audit_file(log, path) || is_audit_directory(log, path);
+               is_audit_file(log, path) || is_audit_directory(log, path) ||
+               is_of_manifests(grants->manifests, path);
     case BROKER_CONNECT:
         return json_has_str(grants->servers, path);
     case BROKER_LISTEN:

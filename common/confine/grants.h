@@ -7,7 +7,8 @@
 struct grants {
     /* Arrays of paths. Configurations are the files that may name further files. */
     cJSON *files, *configurations, *servers, *listeners;
-    char *audit_log; /* or NULL */
+    cJSON *manifests; /* directories of admission manifests */
+    char *audit_log;  /* or NULL */
     bool has_privileged_port;
 };
 /* Both arrays end with NULL. */
@@ -16,3 +17,5 @@ void grants_clear(struct grants *grants);
 /* The request is untrusted input. The configuration files are read again before it is refused,
  * because components reload them. */
 bool grants_allow(struct grants *grants, const struct broker_request *request);
+/* Does a file of this name count in a directory of manifests? */
+bool grants_is_manifest_name(const char *name);

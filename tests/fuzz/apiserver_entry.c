@@ -1,5 +1,6 @@
 /* What decides who may enter: configuration files, tokens, key sets, claims, a webhook's user. */
 #include <string.h>
+#include "apiserver/admission/manifests.h"
 #include "apiserver/audit/audit_internal.h"
 #include "apiserver/auth/authorizers.h"
 #include "apiserver/auth/jwt.h"
@@ -32,6 +33,16 @@ static void read_as_configuration(const char *text)
                        &info);
     audit_policy_evaluate(policy, NULL, &info);
     request_info_clear(&info);
+}
+
+static void read_as_manifest(const char *text)
+{
+    static const char *const kinds[] = {"ValidatingAdmissionPolicy", "MutatingAdmissionPolicy",
+                                        "ValidatingWebhookConfiguration"};
+    cleanup_json cJSON *files = cJSON_CreateObject();
+    json_map_set_str(files, "a.yaml", text);
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+        cJSON_Delete(manifest_objects_parse(kinds[i], files, NULL));
 }
 
 static void read_as_credentials(const char *text)
@@ -67,6 +78,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     cleanup_free char *text = mem_strndup((const char *)data, size);
     read_as_configuration(text);
+    read_as_manifest(text);
     read_as_credentials(text);
     return 0;
 }

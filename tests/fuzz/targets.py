@@ -73,7 +73,7 @@ INPUTS: dict[str, Callable[[list[bytes]], Iterable[bytes]]] = {
     "apiserver_changes": lambda texts: pairs(texts + objects(*KINDS)),
     "apiserver_custom": lambda texts: pairs([text for text in texts if text.startswith(b'{"')]),
     "apiserver_decode": lambda texts: with_selector(3, texts + objects()),
-    "apiserver_entry": lambda texts: texts + documents("Auth.*Configuration|Policy"),
+    "apiserver_entry": lambda texts: texts + documents("Auth.*Configuration|Policy|.*AdmissionPolicy.*|.*WebhookConfiguration"),
     "apiserver_patch": lambda texts: with_selector(16, pairs(texts + objects(*KINDS))),
     "apiserver_protobuf": lambda texts: texts + objects(),
     "apiserver_token": lambda texts: texts + certificate("-x509"),

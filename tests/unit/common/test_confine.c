@@ -95,6 +95,12 @@ START_TEST(follows_changed_configuration)
         "authorizers: [{webhook: {connectionInfo: {kubeConfigFile: ./hook.conf}}}]");
     ck_assert(allows(&grants, BROKER_OPEN, "./own.key", ""));
     ck_assert(!allows(&grants, BROKER_OPEN, "./ca.key", ""));
+    put("authorization.yaml", "plugins: [{configuration: {staticManifestsDir: /policies}}]");
+    ck_assert(allows(&grants, BROKER_OPEN, "/policies", ""));
+    ck_assert(allows(&grants, BROKER_OPEN, "/policies/a.yaml", ""));
+    ck_assert(!allows(&grants, BROKER_OPEN, "/policies/ca.key", ""));
+    ck_assert(!allows(&grants, BROKER_OPEN, "/policies/../a.yaml", ""));
+    ck_assert(!allows(&grants, BROKER_APPEND, "/policies/a.yaml", ""));
     grants_clear(&grants);
 }
 END_TEST
