@@ -16,6 +16,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/program/features.h"
 
 /* Constant after authentication_configure(). */
 static struct authentication_options options = {.anonymous = true};
@@ -204,6 +205,10 @@ bool auth_authenticate(struct api_request *req, bool may_wait, struct error **er
         return unauthorized(err);
     const char *cn = httpd_client_cn(http);
     if (cn && *cn) {
+        const char *uid =
+            feature_enabled(FEATURE_AllowParsingUserUIDFromCertAuth) ? httpd_client_uid(http) : NULL;
+        if (uid && !*uid)
+            return unauthorized(err);
         const char *const *orgs = httpd_client_orgs(http);
         size_t n = 0;
         while (orgs && orgs[n])
@@ -213,6 +218,7 @@ bool auth_authenticate(struct api_request *req, bool may_wait, struct error **er
             memcpy(groups, orgs, n * sizeof *groups);
         groups[n] = GROUP_AUTHENTICATED;
         api_user_set(&req->user, cn, groups);
+        req->user.uid = mem_strdup(uid);
         return true;
     }
     /* A token that nobody can vouch for is a failed login, not an anonymous request. */

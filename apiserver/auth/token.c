@@ -384,7 +384,7 @@ bool token_request(struct api_request *req, cJSON *request, struct error **err)
     const char *uid = json_str_or(request, "metadata.uid", "");
     if (*uid && strcmp(uid, account->uid) != 0) {
         error_set(err, 409, "Conflict",
-                  "Operation cannot be fulfilled on tokenrequests.authentication.k8s.io \"%s\": the UID in "
+                  "Operation cannot be fulfilled on TokenRequest.authentication.k8s.io \"%s\": the UID in "
                   "the token request (%s) does not match the UID of the service account (%s)",
                   name, uid, account->uid);
         return false;

@@ -101,6 +101,8 @@ void httpd_replace_body(struct httpd_request *r, char *body, size_t len, const c
 /* Subject of the verified client certificate; NULL when none was presented (or it did not verify).
  * cn: common name; orgs: all organizations, NULL-terminated array. */
 const char *httpd_client_cn(const struct httpd_request *r);
+/* Its UID attribute: NULL if it has none, "" if that is malformed or repeated. */
+const char *httpd_client_uid(const struct httpd_request *r);
 const char *const *httpd_client_orgs(const struct httpd_request *r);
 const char *httpd_client_cert_sha256(
     const struct httpd_request *r); /* of the certificate, in hex; "" when none */

@@ -117,6 +117,24 @@ static char *subject_part(gnutls_x509_crt_t cert, const char *oid, unsigned inde
     return mem_strndup(text, size);
 }
 
+/* GnuTLS does not know Kubernetes' attribute, and returns it as DER. */
+static char *subject_uid(gnutls_x509_crt_t cert)
+{
+    static const char oid[] = "1.3.6.1.4.1.57683.2";
+    enum { ABSENT = GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE, UTF8 = 12, PRINTABLE = 19, IA5 = 22 };
+    unsigned char der[1024] = {0};
+    size_t size = sizeof der - 1;
+    int result = gnutls_x509_crt_get_dn_by_oid(cert, oid, 0, 1, der, &size);
+    if (result == ABSENT)
+        return NULL;
+    size_t header = 2 + (der[1] & 0x80 ? der[1] & 0x7f : 0);
+    const char *text = (char *)der + header;
+    bool is_valid = result == GNUTLS_E_SUCCESS && header + strlen(text) == size &&
+                    (der[0] == UTF8 || der[0] == PRINTABLE || der[0] == IA5) &&
+                    gnutls_x509_crt_get_dn_by_oid(cert, oid, 1, 1, NULL, &(size_t){0}) == ABSENT;
+    return mem_strdup(is_valid ? text : "");
+}
+
 static void read_subject(struct httpd_peer *p, gnutls_x509_crt_t cert)
 {
     issuance_read(cert, &p->issuance);
@@ -126,6 +144,7 @@ static void read_subject(struct httpd_peer *p, gnutls_x509_crt_t cert)
     p->cn = subject_part(cert, GNUTLS_OID_X520_COMMON_NAME, 0);
     if (!p->cn)
         p->cn = mem_strdup("");
+    p->uid = subject_uid(cert);
     p->orgs = mem_alloc(sizeof *p->orgs);
     char *org;
     for (unsigned n = 0; n < 64 && (org = subject_part(cert, GNUTLS_OID_X520_ORGANIZATION_NAME, n));
@@ -276,6 +295,7 @@ void httpd_connection_free(struct httpd_connection *c)
     if (c->fd >= 0)
         close(c->fd);
     free(c->peer.cn);
+    free(c->peer.uid);
     for (char **o = c->peer.orgs; o && *o; o++)
         free(*o);
     free(c->peer.orgs);

@@ -61,7 +61,7 @@ enum httpd_phase {
 struct httpd_peer {
     char address[64];
     bool invalid; /* showed a certificate that is not good */
-    char *cn;
+    char *cn, *uid;
     char **orgs;
     struct issuance issuance;
     LIST_ENTRY(httpd_connection) tracked; /* httpd_revocation.c */

@@ -333,6 +333,11 @@ const char *httpd_body(const struct httpd_request *r, size_t *len)
     return r->body ? r->body : "";
 }
 
+const char *httpd_client_uid(const struct httpd_request *r)
+{
+    return r->connection->peer.uid;
+}
+
 const char *httpd_client_cn(const struct httpd_request *r)
 {
     return r->connection->peer.cn;

@@ -12,12 +12,13 @@ extern struct tls_policy {
 } tls_policy;
 
 /* Rows for a component's table of flags. */
-#define TLS_POLICY_FLAGS                                                                           \
-    {"tls-min-version", FLAG_STRING, &tls_policy.min_version,                                      \
-     "Minimum TLS version: VersionTLS10, VersionTLS11, VersionTLS12 (default) or VersionTLS13"},   \
-    {                                                                                              \
-        "tls-cipher-suites", FLAG_STRINGS, &tls_policy.cipher_suites,                              \
-            "Cipher suites for TLS 1.2 and earlier, by their IANA names, separated by commas"      \
+#define TLS_POLICY_FLAGS                                                                             \
+    {"tls-curve-preferences", FLAG_MEANINGLESS, NULL, NULL},                                         \
+        {"tls-min-version", FLAG_STRING, &tls_policy.min_version,                                    \
+         "Minimum TLS version: VersionTLS10, VersionTLS11, VersionTLS12 (default) or VersionTLS13"}, \
+    {                                                                                                \
+        "tls-cipher-suites", FLAG_STRINGS, &tls_policy.cipher_suites,                                \
+            "Cipher suites for TLS 1.2 and earlier, by their IANA names, separated by commas"        \
     }
 
 /* False with an error when a value is unknown. */
