@@ -75,6 +75,7 @@ done
 check_equal "the health page needs permission" 403 \
     "$(on cp-1 curl -sk -o /dev/null -w '%{http_code}' https://127.0.0.1:10259/metrics/slis)"
 
+check_output "kube-proxy has a status page" '^kube-proxy statusz$' scrape worker-1 http://127.0.0.1:10249/statusz
 probes='prober_probe_total\{container="app",namespace="'$NS'",pod="probed",probe_type='
 check "successful probes are counted" eventually 10 positive "$probes"'"Readiness".*"successful"' kubelet /metrics/probes
 check "failed probes are counted" eventually 10 positive "$probes"'"Liveness".*"failed"' kubelet /metrics/probes

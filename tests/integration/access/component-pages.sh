@@ -48,6 +48,10 @@ for program in "${SCHEDULER_PROGRAM:-build/bin/scheduler}" "${MANAGER_PROGRAM:-b
     check_fails "... and no plain HTTP" '000$' status "${pages/https/http}/metrics"
     check_equal "... metrics need credentials" 403 "$(status -k "$pages/metrics")"
     check_equal "... such as a token" 200 "$(status -k -H "Authorization: Bearer reader" "$pages/metrics")"
+    check_equal "... /flagz needs credentials too" 403 "$(status -k -H "Authorization: Bearer plain" "$pages/flagz")"
+    check_output "... and shows the flags" "^secure-port=$port$" curl -sSk -H "Authorization: Bearer reader" "$pages/flagz"
+    check_output "... /statusz names the component" "\"name\":\"kube-$name\"" curl -sSk -H "Authorization: Bearer reader" \
+        -H 'Accept: application/json;v=v1beta1;g=config.k8s.io;as=Statusz' "$pages/statusz"
     check_equal "... TLS 1.3 works" 200 "$(speaks --tlsv1.3)"
     check_fails "... what the flags exclude does not" '000$' speaks --tls-max 1.2 --ciphers ECDHE-ECDSA-AES128-GCM-SHA256
 done

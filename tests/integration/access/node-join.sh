@@ -159,6 +159,7 @@ comes_to "the kubelet serves with a certificate from the cluster's CA" '^ok$' ku
 kubelet_tls12() { "${CURL[@]}" --tls-max 1.2 --ciphers "ECDHE-ECDSA-$1:ECDHE-RSA-$1" "https://$2:10250/healthz"; }
 check_output "with a suite of tlsCipherSuites" '^ok$' kubelet_tls12 AES256-GCM-SHA384 192.0.2.10
 check_fails "and with no other" '^curl: \(35\)' kubelet_tls12 AES128-GCM-SHA256 192.0.2.10
+check_output "its /flagz includes the configuration file" '^tls-min-version=VersionTLS12$' "${CURL[@]}" https://192.0.2.10:10250/flagz
 check_fails "there is no read-only port by default" '^curl: \(7\)' "${CURL[@]}" http://192.0.2.10:10255/healthz
 
 requests_by() { api_get $CSRS "[.items[].spec | select(.username == \"$1\" and (.signerName | endswith(\"$2\")))] | length"; }
@@ -213,6 +214,7 @@ echo "the read-only port"
 check_output "serves pods without credentials" '"kind":"PodList"' read_only /pods
 check_output "and statistics" '"nodeName": ?"worker"' read_only /stats/summary
 check_output "and metrics" '^node_cpu_usage_seconds_total ' read_only /metrics/resource
+check_output "but not its flags" '^404 ' read_only /flagz
 for path in /logs/ /containerLogs/a/b/c /exec/a/b/c /portForward/a/b; do
     check_output "but not $path" '^Debug endpoints are disabled' read_only $path
 done

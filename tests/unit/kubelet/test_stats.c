@@ -293,6 +293,8 @@ START_TEST(test_attributes)
         {"GET", "/stats/summary", "get", "stats", NULL},
         {"GET", "/metrics", "get", "metrics", NULL},
         {"GET", "/metrics/cadvisor", "get", "metrics", NULL},
+        {"GET", "/statusz", "get", "statusz", NULL},
+        {"GET", "/flagz", "get", "configz", NULL},
         {"GET", "/metricsx", "get", "proxy", NULL},
         {"GET", "/logs/x", "get", "log", NULL},
         {"GET", "/containerLogs/a/b/c", "get", "proxy", NULL},

@@ -20,6 +20,7 @@ import time
 
 PROGRAM, FOLDER, STORE_PORT = sys.argv[1], pathlib.Path(sys.argv[2]), int(sys.argv[3])
 OURS = not PROGRAM.endswith("kube-apiserver")
+COMPARED = "OBSERVATIONS" in os.environ  # with kube-apiserver 1.34
 PKI, API_PORT, MOCK_PORT = FOLDER / "pki", STORE_PORT + 10, STORE_PORT + 20
 MOCK = f"https://127.0.0.1:{MOCK_PORT}"
 PATIENCE = 30 * int(os.environ.get("PATIENCE", 4))
@@ -95,11 +96,12 @@ def metric(name, *labels):
 
 # --- the apiserver ---
 def command(flags):
+    emulation = ["--emulated-version=1.34"] * (OURS and COMPARED)
     return [PROGRAM, f"--etcd-servers=https://127.0.0.1:{STORE_PORT}", f"--etcd-cafile={PKI}/ca.crt", f"--etcd-certfile={PKI}/server.crt",
             f"--etcd-keyfile={PKI}/server.key", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", f"--secure-port={API_PORT}",
             f"--tls-cert-file={PKI}/server.crt", f"--tls-private-key-file={PKI}/server.key", f"--client-ca-file={PKI}/ca.crt",
             f"--service-account-key-file={PKI}/sa.pub", f"--service-account-signing-key-file={PKI}/sa.key", "--service-account-issuer=https://api.test",
-            "--service-cluster-ip-range=10.96.0.0/16", "--endpoint-reconciler-type=none", "--request-timeout=240s", *flags]
+            "--service-cluster-ip-range=10.96.0.0/16", "--endpoint-reconciler-type=none", "--request-timeout=240s", *emulation, *flags]
 
 
 @contextlib.contextmanager

@@ -7,14 +7,14 @@ import traceback
 
 import harness
 
-for name in sys.argv[4:] or ["fairness", "authentication", "authorization", "audit", "tracing", "outbound", "access", "prefix", "admission"]:
+for name in sys.argv[4:] or ["fairness", "authentication", "authorization", "audit", "tracing", "outbound", "access", "prefix", "admission"] + ["gates"] * harness.COMPARED:
     for scenario in importlib.import_module(name).SCENARIOS:
         try:
             scenario()
         except Exception:
             traceback.print_exc()
             harness.check(f"{name}: {scenario.__name__} runs to its end", False)
-if "OBSERVATIONS" in os.environ:
+if harness.COMPARED:
     with open(os.environ["OBSERVATIONS"], "w") as out:
         json.dump(harness.observations, out)
 print(f"{harness.results.count(True)} passed, {harness.results.count(False)} failed")
