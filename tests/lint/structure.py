@@ -93,7 +93,7 @@ def check_unused():
     named = collections.Counter()
     for name, text in texts.items():
         # Declarations begin in the first column, and so do definitions.
-        code = re.sub(r"^[a-z][^\n=(]*\(|/\*.*?\*/", "", text, flags=re.M | re.S)
+        code = re.sub(r'^[a-z][^\n=(]*\(|/\*.*?\*/|("(?:\\.|[^"\\\n])*")', r"\1", text, flags=re.M | re.S)
         named.update(re.findall(r"\w+", code))
     for generated in Path("build/gen").rglob("schema_table.c"):
         named.update(re.findall(r"\w+", generated.read_text()))
