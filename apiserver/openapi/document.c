@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/aggregator/remote.h"
-#include "apiserver/openapi/parameters.h"
 #include "common/json/json.h"
 #include "common/json/json_skim.h"
 #include "common/base/mem.h"

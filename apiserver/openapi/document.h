@@ -36,4 +36,6 @@ void document_add_paths(struct document *d, const char *group, const char *versi
 void document_add_gvk(struct document *d, const char *group, const char *version,
                       const char *kind); /* {group, kind, version} */
 void document_add_gvks(struct document *d, const struct schema_type *t); /* all of a kind */
+/* Adds the definitions that a v2 document's parameters refer to, as members of an open object. */
+void document_define_parameters(struct document *d);
 void document_free(struct document *d);

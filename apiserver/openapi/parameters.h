@@ -20,5 +20,3 @@ enum {
 /* Both add elements to an open array. */
 void document_add_parameters(struct document *d, unsigned groups);
 void document_add_options(struct document *d, const struct schema_type *options);
-/* Adds the definitions that a v2 document's parameters refer to, as members of an open object. */
-void document_define_parameters(struct document *d);

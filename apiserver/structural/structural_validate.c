@@ -176,7 +176,8 @@ static void check_number(const cJSON *schema, const cJSON *v, const struct field
     const char *format = format_of(schema);
     double least = !strcmp(format, "int32") ? INT32_MIN : -0x1p63,
            most = !strcmp(format, "int32") ? INT32_MAX : 0x1p63;
-    if (version_reached(36) && !strcmp(type_of(schema), "integer") && (n != floor(n) || n < least || n > most)) {
+    if (version_reached(36) && !strcmp(type_of(schema), "integer") &&
+        (n != floor(n) || n < least || n > most)) {
         cleanup_free char *path = field_path_text(p), *with = mem_printf("with format %s", format);
         field_invalid_str(e, PATH_ROOT("<nil>"), "",
                           "Checked value must be of type integer %s in %s",

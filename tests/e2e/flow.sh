@@ -11,8 +11,8 @@ check_output "get deployment" '^web +3/3 +3 +3 ' kn get deployment web
 check_output "get pods -o wide shows addresses and nodes" "1/1 +Running +0 +[0-9a-z]+ +${POD_PREFIX}[0-9a-f.:]+ +worker-[12]" kn get pods -o wide
 check_equal "pods are spread over both nodes" 2 "$(pods_path app=web '{range .items[*]}{.spec.nodeName}{"\n"}{end}' | sort -u | wc -l)"
 check_output "get rs" '^web-[a-z0-9]+ +3 +3 +3' kn get rs
-comes_to "describe pod shows the events" 'Scheduled.*Successfully assigned e2e-flow/web-' kn describe pods -l app=web
-comes_to "describe pod: Started" 'Started' kn describe pods -l app=web
+comes_to "describe pod shows the events" 'Scheduled.*Successfully assigned e2e-flow/web-' kn describe pods -l app=web --show-events
+comes_to "describe pod: Started" 'Started' kn describe pods -l app=web --show-events
 comes_to "describe deployment" 'Scaled up replica set web-[a-z0-9]+ (to|from 0 to) 3' kn describe deployment web
 check_output "describe node lists the pods" 'e2e-flow +web-' k describe node worker-1
 words() { "$@" | wc -w; }

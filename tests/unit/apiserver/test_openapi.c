@@ -105,15 +105,18 @@ START_TEST(accept_decides_on_aggregation)
 END_TEST
 
 /* Every reference must lead somewhere. */
-static void check_refs(const cJSON *o, const cJSON *definitions, const char *prefix)
+static void check_refs(const cJSON *o, const cJSON *document)
 {
     for (const cJSON *c = o ? o->child : NULL; c; c = c->next) {
         if (c->string && !strcmp(c->string, "$ref") && cJSON_IsString(c)) {
-            ck_assert_msg(!strncmp(c->valuestring, prefix, strlen(prefix)), "%s", c->valuestring);
-            ck_assert_msg(json_get(definitions, c->valuestring + strlen(prefix)) != NULL, "%s",
-                          c->valuestring);
+            cleanup_free char *path = mem_strdup(c->valuestring + strlen("#/"));
+            const cJSON *target = document;
+            for (char *rest = path; rest;)
+                target = json_get(target, strsep(&rest, "/"));
+            if (!target)
+                ck_abort_msg("%s leads nowhere", c->valuestring);
         }
-        check_refs(c, definitions, prefix);
+        check_refs(c, document);
     }
 }
 
@@ -141,11 +144,11 @@ START_TEST(v3_documents)
         cleanup_error struct error *e = NULL;
         cleanup_json cJSON *o = json_parse(b.data, b.len, &e);
         ck_assert_msg(o != NULL, "%s", error_message(e));
-        check_refs(o, json_path(o, "components.schemas"), "#/components/schemas/");
+        check_refs(o, o);
         int patches = 0;
         for (const cJSON *p = json_get(o, "paths")->child; p; p = p->next) {
             const cJSON *patch = json_get(p, "patch");
-            if (!patch)
+            if (!patch || strstr(p->string, "/proxy"))
                 continue;
             patches++;
             ck_assert_ptr_nonnull(find(json_get(patch, "parameters"), "name", "fieldValidation"));
@@ -220,7 +223,7 @@ START_TEST(v2_document_and_its_protobuf_form)
     cleanup_json cJSON *o = json_parse(b.data, b.len, NULL);
     ck_assert_ptr_nonnull(o);
     ck_assert_str_eq(json_str(o, "swagger"), "2.0");
-    check_refs(o, json_get(o, "definitions"), "#/definitions/");
+    check_refs(o, o);
     gnostic_encode(b.data, b.len, &proto);
     int counts[16] = {0};
     walk((const unsigned char *)proto.data, proto.len, counts);

@@ -209,7 +209,7 @@ static const struct {
      DEPLOYMENT("\"selector\":{\"matchLabels\":{\"app\":\"x\"}}," TEMPLATE(
          "{\"app\":\"x\"}",
          "{\"volumes\":[{\"name\":\"v\",\"image\":{}}],\"containers\":[{\"name\":\"a\",\"image\":\"i\"}]}")),
-     NULL, "", NULL},
+     NULL, "", "Deployment.apps \"web\" is invalid: spec.template.spec.volumes[0].image.reference: Required value"},
     {"v1", "Pod",
      POD("{\"restartPolicy\":\"Maybe\",\"dnsPolicy\":\"None\",\"containers\":[{\"name\":\"a\",\"image\":"
          "\"i\"}]}"),
