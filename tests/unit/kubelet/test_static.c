@@ -73,6 +73,18 @@ START_TEST(test_refused)
 }
 END_TEST
 
+START_TEST(test_resource_claims)
+{
+    cleanup_error struct error *e = NULL;
+    cleanup_json cJSON *pod = parse("apiVersion: v1\nkind: Pod\nmetadata: {name: x}\n"
+                                    "spec: {containers: [{name: c, image: i}], "
+                                    "resourceClaims: [{name: gpu, resourceClaimName: gpu}]}\n",
+                                    &e);
+    ck_assert_ptr_null(pod);
+    ck_assert_str_eq(error_message(e), "static pods may not reference resourceclaims");
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("static");
@@ -80,6 +92,7 @@ int main(void)
     tcase_add_test(t, test_defaults);
     tcase_add_test(t, test_uid_follows_content);
     tcase_add_test(t, test_refused);
+    tcase_add_test(t, test_resource_claims);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
