@@ -49,7 +49,9 @@ static const struct config_field fields[] = {
     {"kubeReserved", "kube-reserved", CONFIG_AMOUNTS, false},
     {"maxParallelImagePulls", "max-parallel-image-pulls", CONFIG_INT32, false},
     {"maxPods", "max-pods", CONFIG_INT32, false},
+    {"memoryReservationPolicy", "memory-reservation-policy", CONFIG_TEXT, false},
     {"memorySwap.swapBehavior", "swap-behavior", CONFIG_TEXT, false},
+    {"memoryThrottlingFactor", "memory-throttling-factor", CONFIG_FLOAT, true},
     {"nodeLeaseDurationSeconds", "node-lease-duration-seconds", CONFIG_INT32, false},
     {"nodeStatusMaxImages", "node-status-max-images", CONFIG_INT32, true},
     {"nodeStatusReportFrequency", "node-status-report-frequency", CONFIG_DURATION, false},
@@ -99,7 +101,7 @@ static const char unused[] =
     " iptablesDropBit iptablesMasqueradeBit kernelMemcgNotification kubeAPIBurst kubeAPIQPS"
     " kubeReservedCgroup kubeletCgroups localStorageCapacityIsolation logging"
     " makeIPTablesUtilChains maxOpenFiles memoryManagerPolicy"
-    " memoryReservationPolicy memoryThrottlingFactor mergeDefaultEvictionSettings"
+    " mergeDefaultEvictionSettings"
     " oomScoreAdj podCIDR podLogsDir"
     " protectKernelDefaults qosReserved"
     " registryBurst registryPullQPS reservedMemory"
@@ -123,16 +125,24 @@ static const char *const always[] = {
     "true",
     "failSwapOn",
     "false",
-    "memoryReservationPolicy",
-    "\"None\"",
     NULL,
 };
 
 #define FOR_NEW_NODE "A change of this field does not reach a Node that exists; use kubectl"
 #define FOR_NEW_PODS "A change of this field does not reach running pods; drain the node first"
-static const char *const caveats[] = {"registerWithTaints", FOR_NEW_NODE, "providerID",
-                                      FOR_NEW_NODE,         "cgroupRoot", FOR_NEW_PODS,
-                                      "cpuManagerPolicy",   FOR_NEW_PODS, NULL};
+static const char *const caveats[] = {"registerWithTaints",
+                                      FOR_NEW_NODE,
+                                      "providerID",
+                                      FOR_NEW_NODE,
+                                      "cgroupRoot",
+                                      FOR_NEW_PODS,
+                                      "cpuManagerPolicy",
+                                      FOR_NEW_PODS,
+                                      "memoryReservationPolicy",
+                                      FOR_NEW_PODS,
+                                      "memoryThrottlingFactor",
+                                      FOR_NEW_PODS,
+                                      NULL};
 
 static const struct config_format format = {.program = "kubelet",
                                             .api_version = "kubelet.config.k8s.io/v1beta1",

@@ -80,7 +80,7 @@ static struct {
     struct shutdown_options shutdown;
     struct resource_manager_flags managers;
     int64_t reserved_cpu_milli, max_parallel_pulls, ids_per_pod;
-    char *config_dir;
+    char *config_dir, *memory_throttling, *memory_reservation;
     bool serialize_pulls, node_logs, node_log_queries, debugging_handlers;
     char *preview;
     bool try_pod, fail_cgroup_v1;
@@ -170,6 +170,10 @@ static const struct flag flag_table[] = {
      "none, or static to give CPUs of their own to containers of Guaranteed pods that request whole CPUs"},
     {"swap-behavior", FLAG_STRING, &flags.managers.swap_behavior,
      "NoSwap, or LimitedSwap to share the swap space among Burstable pods; by default the runtime decides"},
+    {"memory-throttling-factor", FLAG_STRING, &flags.memory_throttling,
+     "Throttle containers at this fraction of the way from their memory request to their limit, such as 0.9"},
+    {"memory-reservation-policy", FLAG_STRING, &flags.memory_reservation,
+     "None, or TieredReservation to protect the memory that pods request from being reclaimed"},
     {"max-parallel-image-pulls", FLAG_INT, &flags.max_parallel_pulls, "Maximum number of images pulled at once; 0 means no limit"},
     {"serialize-image-pulls", FLAG_BOOL, &flags.serialize_pulls, "Pull one image at a time"},
     {"enable-system-log-handler", FLAG_BOOL, &flags.node_logs, "Serve the files in /var/log at /logs/"},
@@ -385,10 +389,15 @@ static bool pods_need_kube_proxy(void)
     return strcmp(flags.wait_for_policy, "true") == 0 || cni_is_ours(flags.cni_conf_dir);
 }
 
+static bool has_cgroup_v2(void)
+{
+    return access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0;
+}
+
 static bool check_feature_settings(struct error **err)
 {
     int64_t delay_ms = flags.max_restart_delay_ms;
-    if (flags.fail_cgroup_v1 && access("/sys/fs/cgroup/cgroup.controllers", F_OK) != 0)
+    if (flags.fail_cgroup_v1 && !has_cgroup_v2())
         error_setf(err, "kubelet is configured to not run on a host using cgroup v1 (failCgroupV1)");
     else if (flags.node_log_queries && !feature_enabled(FEATURE_NodeLogQuery))
         error_setf(err, "enableSystemLogQuery needs the feature gate NodeLogQuery");
@@ -515,6 +524,7 @@ static bool setup_node(struct kubelet *k, struct node_config *config, struct nod
     choose_cgroup_driver(k);
     k->translate.cgroup_v2 = cgroups_v2(k->cgroups);
     k->translate.memory = facts->memory;
+    k->translate.memory_qos.pods_memory = facts->pods_memory;
     k->translate.oom_lowest = oom_lowest_allowed();
     return cgroups_setup(k->cgroups, facts->allocatable_cpu_milli, facts->pods_memory, err);
 }
@@ -651,7 +661,9 @@ static bool try_pod(struct kubelet *k, struct error **err)
 static bool run_kubelet(struct error **err)
 {
     static struct kubelet k; /* lives as long as the process: jobs may still point to it at the end */
-    if (!check_flags(err) || !check_feature_settings(err))
+    struct memory_qos memory_qos;
+    if (!check_flags(err) || !check_feature_settings(err) ||
+        !memory_qos_configure(flags.memory_throttling, flags.memory_reservation, has_cgroup_v2(), &memory_qos, err))
         return false;
     if (flags.provider_config && *flags.provider_config) {
         k.credential_providers = credential_providers_load(
@@ -709,6 +721,7 @@ static bool run_kubelet(struct error **err)
         k.policy_gate = policy_gate_new(&k.api, k.pool, pods_need_kube_proxy);
     k.resolv_conf = flags.resolv_conf;
     k.translate = (struct translate_node){
+        .memory_qos = memory_qos,
         .cluster_dns = flags.cluster_dns ? flags.cluster_dns : "",
         .cluster_domain = flags.cluster_domain,
         .seccomp_dir = mem_printf("%s/seccomp", flags.root_dir),

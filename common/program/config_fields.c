@@ -14,6 +14,7 @@
 static const char *const go_types[] = {"string",
                                        "int32",
                                        "int64",
+                                       "float64",
                                        "bool",
                                        "string",
                                        "[]string",
@@ -110,6 +111,7 @@ static bool to_text(const struct config_format *format, const cJSON *v,
     int64_t ms;
     bool fits = f->kind == CONFIG_TEXT || f->kind == CONFIG_DURATION ? cJSON_IsString(v)
                 : f->kind == CONFIG_INT32 || f->kind == CONFIG_INT64 ? whole_number(v, f->kind)
+                : f->kind == CONFIG_FLOAT                            ? cJSON_IsNumber(v)
                 : f->kind == CONFIG_BOOL                             ? cJSON_IsBool(v)
                 : f->kind == CONFIG_LIST || f->kind == CONFIG_PRIORITIES || f->kind == CONFIG_TAINTS
                     ? cJSON_IsArray(v)

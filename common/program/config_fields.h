@@ -7,6 +7,7 @@ enum config_value {
     CONFIG_TEXT,
     CONFIG_INT32,
     CONFIG_INT64,
+    CONFIG_FLOAT,
     CONFIG_BOOL,
     CONFIG_DURATION,
     CONFIG_LIST,

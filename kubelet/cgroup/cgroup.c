@@ -121,6 +121,9 @@ void cgroup_limits_widen(struct cgroup_limits *to, const struct cgroup_limits *f
     to->cpu_shares = wider(to->cpu_shares, from->cpu_shares);
     to->cpu_quota = wider(to->cpu_quota, from->cpu_quota);
     to->memory = wider(to->memory, from->memory);
+    to->bounds.min = wider(to->bounds.min, from->bounds.min);
+    to->bounds.low = wider(to->bounds.low, from->bounds.low);
+    to->bounds.high = wider(to->bounds.high, from->bounds.high);
     to->pids = from->pids;
     to->huge_limited = from->huge_limited;
     memcpy(to->huge, from->huge, sizeof(to->huge));
@@ -138,6 +141,7 @@ struct cgroups {
     bool plain_v2;  /* that is not mounted: crun makes plain folders in its place */
     bool systemd;
     const char *runtime;
+    struct cgroup_limits all_pods; /* of kubepods */
     pthread_mutex_t lock; /* guards `told` */
     struct told *told;
 };
@@ -354,6 +358,16 @@ static void apply_huge_pages(const char *dir, const char *suffix, const struct c
         closedir(d);
 }
 
+static void apply_memory_bounds(const char *dir, const struct memory_bounds *bounds)
+{
+    set_number(dir, "memory.min", bounds->min);
+    set_number(dir, "memory.low", bounds->low);
+    if (bounds->high > 0)
+        set_number(dir, "memory.high", bounds->high);
+    else if (bounds->high < 0)
+        set_value(dir, "memory.high", "max");
+}
+
 static void apply_limits(const struct cgroups *g, const char *hierarchy, const char *dir, const struct cgroup_limits *l)
 {
     if (g->v2) {
@@ -368,6 +382,7 @@ static void apply_limits(const struct cgroups *g, const char *hierarchy, const c
             set_number(dir, "memory.max", l->memory);
         else
             set_value(dir, "memory.max", "max");
+        apply_memory_bounds(dir, &l->bounds);
         if (l->pids > 0)
             set_number(dir, "pids.max", l->pids);
         apply_huge_pages(dir, ".max", l);
@@ -388,7 +403,8 @@ static void apply_limits(const struct cgroups *g, const char *hierarchy, const c
 
 static bool same_limits(const struct cgroup_limits *a, const struct cgroup_limits *b)
 {
-    return a->cpu_shares == b->cpu_shares && a->cpu_quota == b->cpu_quota && a->memory == b->memory && a->pids == b->pids;
+    return a->cpu_shares == b->cpu_shares && a->cpu_quota == b->cpu_quota && a->memory == b->memory && a->pids == b->pids &&
+           a->bounds.min == b->bounds.min && a->bounds.low == b->bounds.low && a->bounds.high == b->bounds.high;
 }
 
 static uint64_t or_unlimited(int64_t limit)
@@ -421,7 +437,9 @@ static bool tell_systemd(struct cgroups *g, const char *path, const struct cgrou
         uint64_t a_second = l->cpu_quota > 0 ? (uint64_t)l->cpu_quota * (1000000 / CPU_PERIOD_US) : UINT64_MAX;
         if (l->cpu_quota > 0)
             a_second = (a_second + STEP_US - 1) / STEP_US * STEP_US;
-        struct slice_limits s = {(uint64_t)cpu_weight(l->cpu_shares), a_second, or_unlimited(l->memory), or_unlimited(l->pids)};
+        struct slice_limits s = {(uint64_t)cpu_weight(l->cpu_shares), a_second, or_unlimited(l->memory), or_unlimited(l->pids),
+                                 (uint64_t)l->bounds.min, (uint64_t)l->bounds.low,
+                                 g->v2 && l->bounds.high ? or_unlimited(l->bounds.high) : 0};
         ok = slice_ensure(path, &s, err) && (!dir || wait_for_group(dir, err));
     }
     if (!ok) {
@@ -483,25 +501,42 @@ bool cgroups_setup(struct cgroups *g, int64_t cpu_milli, int64_t memory, struct 
                                   .cpu_quota = -1,
                                   .memory = i == 0 ? memory : -1,
                                   .pids = -1};
+        if (i == 0)
+            g->all_pods = l;
         if (!cgroups_ensure_pod(g, path, &l, err))
             return false;
     }
     return true;
 }
 
-void cgroups_set_burstable(struct cgroups *g, int64_t cpu_milli)
+static void protect_all_pods(struct cgroups *g, struct memory_bounds bounds)
 {
+    cleanup_free char *path = path_of(g, "");
+    cleanup_error struct error *failure = NULL;
+    struct cgroup_limits l = g->all_pods;
+    l.bounds = bounds;
+    if (same_limits(&l, &g->all_pods) || cgroups_ensure_pod(g, path, &l, &failure))
+        g->all_pods = l;
+    else
+        log_warn("Could not protect the memory of pods", "err", error_message(failure));
+}
+
+void cgroups_set_classes(struct cgroups *g, int64_t cpu_milli, struct memory_bounds all, struct memory_bounds burstable)
+{
+    protect_all_pods(g, all);
     cleanup_free char *path = path_of(g, "/burstable");
-    struct cgroup_limits l = {.cpu_shares = cpu_shares(cpu_milli), .cpu_quota = -1, .memory = -1, .pids = -1};
+    struct cgroup_limits l = {.cpu_shares = cpu_shares(cpu_milli), .cpu_quota = -1, .memory = -1, .pids = -1, .bounds = burstable};
     cleanup_error struct error *failure = NULL;
     if (g->systemd && !tell_systemd(g, path, &l, &failure))
-        log_warn("Could not set the CPU weight of the Burstable QoS class", "err", error_message(failure));
+        log_warn("Could not update the cgroup of the Burstable QoS class", "err", error_message(failure));
     for (size_t i = 0; i < g->managed; i++) {
         cleanup_free char *dir = mem_printf("%s%s%s%s", g->mount_point, *g->hierarchies[i] ? "/" : "", g->hierarchies[i], path);
-        if (g->v2)
+        if (g->v2) {
             set_number(dir, "cpu.weight", cpu_weight(cpu_shares(cpu_milli)));
-        else if (is_cpu(g->hierarchies[i]))
+            apply_memory_bounds(dir, &burstable);
+        } else if (is_cpu(g->hierarchies[i])) {
             set_number(dir, "cpu.shares", cpu_shares(cpu_milli));
+        }
     }
 }
 

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include "common/base/error.h"
+#include "kubelet/cgroup/memory_qos.h"
 
 #define CPU_PERIOD_US 100000
 int64_t cpu_shares(int64_t milli);                   /* 2..262144 */
@@ -23,6 +24,7 @@ struct cgroup_limits {
     struct {
         int64_t page, bytes;
     } huge[4]; /* no kernel has more sizes */
+    struct memory_bounds bounds;
 };
 /* Raises each limit of *to to that of from where this is larger. */
 void cgroup_limits_widen(struct cgroup_limits *to, const struct cgroup_limits *from);
@@ -43,8 +45,10 @@ bool cgroups_v2(const struct cgroups *g);
 char *cgroups_dir(const struct cgroups *g, const char *controller, const char *path);
 /* kubepods and its two QoS classes, with the node's allocatable as limit (-1: none). */
 bool cgroups_setup(struct cgroups *g, int64_t cpu_milli, int64_t memory, struct error **err);
-/* The burstable class competes with guaranteed pods by the sum of its pods' requests. */
-void cgroups_set_burstable(struct cgroups *g, int64_t cpu_milli);
+/* The burstable class competes with guaranteed pods by the sum of its pods' CPU requests. Also
+ * protects the memory of kubepods and of that class. One caller at a time. */
+void cgroups_set_classes(struct cgroups *g, int64_t cpu_milli, struct memory_bounds all,
+                         struct memory_bounds burstable);
 char *cgroups_all_pods(const struct cgroups *g); /* "/host-a/kubepods", caller frees */
 /* "/host-a/kubepods/burstable/pod<uid>", or systemd's name of it; caller frees. */
 char *cgroups_pod_path(const struct cgroups *g, const char *qos, const char *uid);

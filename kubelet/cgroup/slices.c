@@ -120,10 +120,11 @@ static bool start_slice(const char *slice, const char *parent, const struct slic
 static bool set_limits(const char *slice, const struct slice_limits *l, struct error **err)
 {
     struct bus_error e = {0};
-    int result = systemd.library.call(systemd.bus, SERVICE, OBJECT, MANAGER, "SetUnitProperties",
-                                      &e, NULL, "sba(sv)", slice, 1, 4, "CPUWeight", "t",
-                                      l->cpu_weight, "CPUQuotaPerSecUSec", "t", l->cpu_us,
-                                      "MemoryMax", "t", l->memory, "TasksMax", "t", l->tasks);
+    int result = systemd.library.call(
+        systemd.bus, SERVICE, OBJECT, MANAGER, "SetUnitProperties", &e, NULL, "sba(sv)", slice, 1,
+        l->memory_high ? 7 : 6, "CPUWeight", "t", l->cpu_weight, "CPUQuotaPerSecUSec", "t",
+        l->cpu_us, "MemoryMax", "t", l->memory, "TasksMax", "t", l->tasks, "MemoryMin", "t",
+        l->memory_min, "MemoryLow", "t", l->memory_low, "MemoryHigh", "t", l->memory_high);
     return check_bus_result(result, &e, NULL, "set the limits of", slice, err);
 }
 

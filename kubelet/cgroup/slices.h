@@ -10,6 +10,8 @@ struct slice_limits {
     uint64_t cpu_weight; /* 1..10000 */
     uint64_t cpu_us, memory,
         tasks; /* processor time a second, bytes, processes; UINT64_MAX: no limit */
+    uint64_t memory_min, memory_low;
+    uint64_t memory_high; /* 0: left as it is */
 };
 
 /* "/kubepods/burstable/pod1-2" ->

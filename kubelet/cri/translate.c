@@ -485,8 +485,19 @@ static int64_t swap_limit(const struct translate_node *node, const cJSON *pod, i
     return (int64_t)((double)request / (double)node->memory * (double)node->swap);
 }
 
+static void add_memory_bounds(struct map *unified, struct memory_bounds bounds, bool with_defaults)
+{
+    struct arena *a = unified->arena;
+    if (bounds.min || with_defaults)
+        map_add(unified, "memory.min", arena_printf(a, "%lld", (long long)bounds.min));
+    if (bounds.low || with_defaults)
+        map_add(unified, "memory.low", arena_printf(a, "%lld", (long long)bounds.low));
+    if (bounds.high > 0 || with_defaults)
+        map_add(unified, "memory.high", bounds.high > 0 ? arena_printf(a, "%lld", (long long)bounds.high) : "max");
+}
+
 cri_resources *translate_resources(struct arena *a, const struct translate_node *node, const cJSON *pod,
-                                   const cJSON *container)
+                                   const cJSON *container, bool resize)
 {
     cri_resources *r = arena_alloc(a, sizeof(*r));
     runtime__v1__linux_container_resources__init(r);
@@ -509,6 +520,7 @@ cri_resources *translate_resources(struct arena *a, const struct translate_node 
         struct map unified = {.arena = a,
                               .descriptor = &runtime__v1__linux_container_resources__unified_entry__descriptor};
         map_add(&unified, "memory.oom.group", "1");
+        add_memory_bounds(&unified, memory_qos_container(&node->memory_qos, pod, container), resize);
         if (node->limits_swap)
             map_add(&unified, "memory.swap.max",
                     arena_printf(a, "%lld", (long long)swap_limit(node, pod, memory_request, memory_limit)));
@@ -721,7 +733,7 @@ cri_container_config *translate_container(struct arena *a, const struct translat
     c->tty = json_bool(in->container, "tty", false);
     c->linux = arena_alloc(a, sizeof(*c->linux));
     runtime__v1__linux_container_config__init(c->linux);
-    c->linux->resources = translate_resources(a, node, in->pod, in->container);
+    c->linux->resources = translate_resources(a, node, in->pod, in->container, false);
     c->linux->security_context = container_security(a, node, in->pod, in->container, in->target_id);
     c->linux->security_context->namespace_options->userns_options = user_namespace(a, in->users);
     return c;

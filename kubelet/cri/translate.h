@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include "common/base/arena.h"
+#include "kubelet/cgroup/memory_qos.h"
 #include "kubelet/cri/cri.h"
 #include "kubelet/spec/env.h"
 
@@ -37,6 +38,7 @@ struct translate_node {         /* what is the same for all pods */
     int64_t memory;             /* bytes of the node */
     int oom_lowest;
     bool cgroup_v2;
+    struct memory_qos memory_qos;
     bool limits_swap;
     int64_t swap;         /* bytes that Burstable pods may share if limits_swap is set */
     bool seccomp_default; /* the runtime's profile for containers that name none */
@@ -52,9 +54,9 @@ struct id_range {
 };
 void translate_sandbox_users(struct arena *a, struct id_range users, cri_sandbox_config *c);
 
-/* A container's resources alone. */
+/* A container's resources alone. For a resize, they also reset what MemoryQoS set before. */
 cri_resources *translate_resources(struct arena *a, const struct translate_node *node,
-                                   const cJSON *pod, const cJSON *container);
+                                   const cJSON *pod, const cJSON *container, bool resize);
 
 struct translate_container_input {
     const cJSON *pod, *container;

@@ -454,6 +454,7 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
     cleanup_free char *cgroup = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
     struct cgroup_limits limits;
     cgroup_pod_limits(o->json, k->pod_max_pids, &limits);
+    limits.bounds = memory_qos_pod(&k->translate.memory_qos, o->json);
     if (cpu_quota_is_waived(p, NULL))
         limits.cpu_quota = -1;
     if (p->resizing)

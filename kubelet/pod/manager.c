@@ -98,22 +98,33 @@ static const cJSON *given(const struct pod *p)
     return (p->effective ? p->effective : p->object)->json;
 }
 
-/* The class of burstable pods as a whole weighs what its pods ask for. */
+/* The CPU weight and the protected memory of a QoS class are the sums of its pods' requests. */
 void pods_weigh(struct kubelet *k)
 {
-    int64_t milli = 0;
+    static pthread_mutex_t weighing = PTHREAD_MUTEX_INITIALIZER; /* so that the newest sums are written last */
+    pthread_mutex_lock(&weighing);
+    int64_t milli = 0, burstable_bytes = 0, guaranteed_bytes = 0;
     struct pod **list = pods_all(k);
     for (size_t i = 0; list[i]; i++) {
         pthread_mutex_lock(&list[i]->lock);
-        if (!list[i]->resources_released && strcmp(pod_qos_class(list[i]->object->json), "Burstable") == 0) {
+        const char *class = pod_qos_class(list[i]->object->json);
+        if (!list[i]->resources_released && strcmp(class, "BestEffort") != 0) {
             struct pod_resources r;
             pod_effective_resources(given(list[i]), &r);
-            milli = saturating_add(milli, r.cpu_request_milli);
+            if (strcmp(class, "Burstable") == 0) {
+                milli = saturating_add(milli, r.cpu_request_milli);
+                burstable_bytes = saturating_add(burstable_bytes, r.memory_request);
+            } else {
+                guaranteed_bytes = saturating_add(guaranteed_bytes, r.memory_request);
+            }
         }
         pthread_mutex_unlock(&list[i]->lock);
     }
     pods_free_list(list);
-    cgroups_set_burstable(k->cgroups, milli);
+    struct memory_bounds all, burstable;
+    memory_qos_classes(&k->translate.memory_qos, guaranteed_bytes, burstable_bytes, &all, &burstable);
+    cgroups_set_classes(k->cgroups, milli, all, burstable);
+    pthread_mutex_unlock(&weighing);
 }
 
 static bool newer(const char *a, const char *b)

@@ -225,7 +225,7 @@ void pods_collect_garbage(
 bool pods_admit(struct pod *p, const struct kube_object *o);
 /* What the pods of this node but one were given together. */
 void pods_used(struct kubelet *k, const struct pod *but, int64_t *pods, struct pod_resources *out);
-/* The requests of burstable pods changed. */
+/* The requests of pods changed. Call it with no lock held. */
 void pods_weigh(struct kubelet *k);
 
 /* --- steps, as spans (steps.c) --- */

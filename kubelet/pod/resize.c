@@ -200,8 +200,10 @@ struct kube_object *pod_allocate(struct pod *p, const struct kube_object *o)
         pthread_mutex_unlock(&p->lock);
         return given;
     }
-    if (!p->resizing) /* a restarted kubelet has not set them yet, and must not shrink them unchecked */
+    if (!p->resizing) { /* a restarted kubelet has not set them yet, and must not shrink them unchecked */
         cgroup_pod_limits(copy, p->kubelet->pod_max_pids, &p->limits);
+        p->limits.bounds = memory_qos_pod(&p->kubelet->translate.memory_qos, copy);
+    }
     cJSON_Delete(copy);
     pthread_mutex_lock(&p->lock);
     json_map_set(p->allocation, WHOLE_POD, copy_or_empty(whole));
@@ -358,7 +360,7 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
         return same;
 
     cleanup_arena struct arena a = {0};
-    cri_resources *resources = translate_resources(&a, &k->translate, o->json, spec);
+    cri_resources *resources = translate_resources(&a, &k->translate, o->json, spec, true);
     if (!resources->cpu_quota && limited) {
         resources->cpu_quota = -1; /* zero leaves the old limit; where there is none, crun 1.8 refuses anything else */
         resources->cpu_period = CPU_PERIOD_US;

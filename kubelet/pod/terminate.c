@@ -282,6 +282,7 @@ void pod_sync_terminating(struct pod *p, const struct kube_object *o)
         p->resources_released = true;
         p->settled = true;
         pthread_mutex_unlock(&p->lock);
+        pods_weigh(p->kubelet);
         pods_retry_resizes(p->kubelet); /* there may be room now */
         step_summarize("released the sandbox and the volumes");
         log_debug(1, "Pod ended", "pod", p->key, "uid", p->uid);

@@ -32,10 +32,14 @@ check_fails "a back-off above the default is refused" 'between 1s and 5m' valida
 check_fails "1.34 has no such setting" 'KubeletCrashLoopBackOffMax' validate 'crashLoopBackOff: {maxContainerRestartPeriod: 5s}' --emulated-version=1.34
 check_fails "1.35 has no log queries" 'NodeLogQuery' validate 'enableSystemLogQuery: true' --emulated-version=1.35
 check_fails "an unknown verification policy" 'must be one of' validate 'imagePullCredentialsVerificationPolicy: Sometimes'
+check_fails "a throttling factor of 0" 'greater than 0' validate 'memoryThrottlingFactor: 0'
+check_fails "one that is a string" 'of type float64' validate 'memoryThrottlingFactor: "0.9"'
+check_output "1.36 does not throttle, and warns" 'memoryThrottlingFactor has no effect.*MemoryQoS' validate 'memoryThrottlingFactor: 0.8' --emulated-version=1.36
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
     check "failCgroupV1 accepts cgroup v2" validate 'failCgroupV1: true'
 else
     check_fails "failCgroupV1 refuses cgroup v1" 'host using cgroup v1' validate 'failCgroupV1: true'
+    check_output "cgroup v1 protects no memory" 'memoryReservationPolicy has no effect.*cgroup v2' validate 'memoryReservationPolicy: TieredReservation'
 fi
 
 # --- a kubelet with settings, and one gate off

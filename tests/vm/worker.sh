@@ -10,6 +10,7 @@ if [ "${1:-}" != apart ]; then
     exec tests/tools/apart bash "$0" apart
 fi
 . tests/tools/cluster.sh
+. tests/tools/kubelet-flags.sh
 export VM_HOSTS=worker-2 NO_BUILD=1 NO_DEMO=1
 check "a cluster whose worker-2 is a virtual machine" deploy/up || finish || exit 1
 check_output "it has a kernel of its own" 'cloud-amd64' k get node worker-2 -o 'jsonpath={.status.nodeInfo.kernelVersion}'
@@ -46,7 +47,58 @@ check_output "and its memory" 'memory\.usage_limit +41943040 *$' on worker-2 ctr
 kn patch pod steady --subresource resize -p '{"spec":{"containers":[{"name":"c","resources":{"limits":{"memory":"48Mi"},"requests":{"memory":"48Mi"}}}]}}' >/dev/null
 resized() { on worker-2 ctr -n k8s.io task metrics "${id#*//}" | grep -qE 'memory\.usage_limit +50331648 *$'; }
 check "its limit changes while it runs" eventually 60 resized
-check "they are deleted" kn delete pod hungry failing steady --timeout=120s
+
+echo "-- MemoryQoS"
+KUBEPODS=/sys/fs/cgroup/skiff/worker-2/kubepods
+bounds() { on worker-2 cat "$1"/memory.{min,low,high} | awk '{print $1 == "max" ? $1 : $1 / 1048576}' | xargs; } # in MiB
+bounds_are() { bounds "$1" | awk -v want="$2" '{print; exit $0 != want}'; }
+check_bounds() { check "$1" eventually 30 bounds_are "$2" "$3"; } # description, cgroup, "min low high"
+burstable_group() { echo "$KUBEPODS/burstable/pod$(kn get pod "$1" -o 'jsonpath={.metadata.uid}')"; }
+container_id() { kn get pod "$1" -o 'jsonpath={.status.containerStatuses[0].containerID}' | sed 's|.*//||'; }
+memory() { echo "\"resources\":{\"requests\":{\"memory\":\"$1Mi\"},\"limits\":{\"memory\":\"$2Mi\"}}"; }
+resize() { kn patch pod "$1" --subresource resize -p "{\"spec\":{\"containers\":[{\"name\":\"$2\",$(memory "$3" "$4")}]}}" >/dev/null; }
+sleeper() { # name, members of its spec; it ends when /tmp/end appears
+    kn run "$1" --image="$BUSYBOX" --restart=Never --override-type=strategic \
+        --overrides="{\"spec\":{\"nodeName\":\"worker-2\",\"terminationGracePeriodSeconds\":1,$2}}" \
+        --command -- sh -c 'until [ -e /tmp/end ]; do sleep 2; done' >/dev/null
+}
+check_bounds "by default, a container is neither protected nor throttled" "$KUBEPODS/pod$uid/${id#*//}" "0 0 max"
+on worker-2 mkdir /run/memory-qos
+on worker-2 tee /run/memory-qos/memory.conf >/dev/null <<YAML
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+memoryThrottlingFactor: 0.5
+memoryReservationPolicy: TieredReservation
+YAML
+check "the kubelet restarts with both settings" kubelet_flags worker-2 --config-dir=/run/memory-qos
+sleeper elastic "\"containers\":[{\"name\":\"elastic\",$(memory 20 60)}]"
+sleeper whole "$(memory 16 48)"
+check "Burstable pods start" kn wait pod elastic whole --for=condition=Ready --timeout=120s
+elastic=$(burstable_group elastic)/$(container_id elastic)
+check_bounds "a container has memory.low and memory.high" "$elastic" "0 20 40"
+check_bounds "its pod has memory.low" "${elastic%/*}" "0 20 max"
+check_bounds "a pod with its own limit is throttled as a whole" "$(burstable_group whole)" "0 16 32"
+check_bounds "a Guaranteed pod has memory.min" "$KUBEPODS/pod$uid" "48 0 max"
+# Add-ons may run on this node too.
+low=$(on worker-2 sh -c "cat $KUBEPODS/burstable/pod*/memory.low" | awk '{sum += $1} END {print sum / 1048576}')
+check_bounds "the Burstable class has the sum of its pods" "$KUBEPODS/burstable" "0 $low max"
+check_bounds "kubepods covers both classes" "$KUBEPODS" "$((low + 48)) $low max"
+resize elastic elastic 30 90
+resize steady c 44 44
+kn patch pod whole --subresource resize -p "{\"spec\":{$(memory 12 40)}}" >/dev/null
+check_bounds "a resize reaches the Burstable container" "$elastic" "0 30 60"
+check_bounds "... the Guaranteed one" "$KUBEPODS/pod$uid/${id#*//}" "44 0 max"
+check_bounds "... the whole pod" "$(burstable_group whole)" "0 12 26"
+check_bounds "... and kubepods" "$KUBEPODS" "$((low + 6 + 44)) $((low + 6)) max"
+kn exec whole -- touch /tmp/end
+check_bounds "a pod that has finished no longer counts" "$KUBEPODS/burstable" "0 $((low - 6)) max"
+check "the kubelet restarts with the gate off" kubelet_flags worker-2 --config-dir=/run/memory-qos --feature-gates=MemoryQoS=false
+check_bounds "the pod loses its protection" "${elastic%/*}" "0 0 max"
+check_bounds "so does kubepods" "$KUBEPODS" "0 0 max"
+resize elastic elastic 30 100
+check_bounds "a resize resets the container" "$elastic" "0 0 max"
+check "the kubelet restarts as it was" kubelet_flags worker-2
+check "the pods are deleted" kn delete pod hungry failing steady elastic whole --timeout=120s
 
 # A pod on each worker, answering with its name and with who asks.
 web web 0 >/dev/null

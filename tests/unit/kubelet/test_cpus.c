@@ -71,7 +71,7 @@ START_TEST(swap)
         cleanup_json cJSON *pod = json_parse(text, strlen(text), NULL);
         cleanup_arena struct arena a = {0};
         const cri_resources *r =
-            translate_resources(&a, &node, pod, json_path(pod, "spec.containers")->child);
+            translate_resources(&a, &node, pod, json_path(pod, "spec.containers")->child, false);
         ck_assert_str_eq(r->unified[r->n_unified - 1]->key, "memory.swap.max");
         ck_assert_str_eq(r->unified[r->n_unified - 1]->value, cases[i][1]);
     }

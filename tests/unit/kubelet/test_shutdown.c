@@ -269,7 +269,7 @@ END_TEST
 
 START_TEST(slices_are_managed_after_the_bus_restarts)
 {
-    const struct slice_limits limits = {100, UINT64_MAX, UINT64_MAX, UINT64_MAX};
+    const struct slice_limits limits = {100, UINT64_MAX, UINT64_MAX, UINT64_MAX, 0, 0, 0};
     for (int round = 1; round <= 3; round++) {
         pthread_t server;
         begin_bus();
