@@ -417,7 +417,8 @@ static void default_statefulset(cJSON *o)
     if (!type_alone && !strcmp(default_text(strategy, "type"), "RollingUpdate")) {
         cJSON *rolling = default_object(strategy, "rollingUpdate");
         default_int(rolling, "partition", 0);
-        if (feature_enabled(FEATURE_MaxUnavailableStatefulSet))
+        if (feature_enabled(FEATURE_MaxUnavailableStatefulSet) &&
+            !json_get(rolling, "maxUnavailable"))
             default_int(rolling, "maxUnavailable", 1);
     }
     cJSON *retention = default_object(spec, "persistentVolumeClaimRetentionPolicy");

@@ -7,6 +7,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 trap 'control_plane_stop; rm -rf "$CP_DIR"' EXIT
 CP_SINGLE=1
 CP_APISERVER_FLAGS=(--event-ttl=2h --default-unreachable-toleration-seconds=7) # as other installers set them
+CP_APISERVER_FLAGS+=(--feature-gates=VolumeLimitScaling=false)               # it has a default that the recorded server lacks
 control_plane_prepare "$(mktemp -d)" "${SKIFF_TEST_PORT:-25940}"
 control_plane_member 0
 control_plane_apiserver 0
