@@ -440,14 +440,20 @@ static void mark_unserved(struct informer *i)
 static bool list_when_served(struct informer *i, struct error **err)
 {
     const char *beta = served_beta_version(i->api_version, i->resource);
+    bool was_missing = false;
     for (int pause = UNSERVED_MIN_MS; !stopped(i); pause = (int)backoff_double(pause, UNSERVED_MAX_MS)) {
         for (int left = beta ? 2 : 1; left > 0; left--) {
             if (list(i, err))
                 return true;
-            if (!*err || !served_is_missing(i->client, i->used_version, i->resource, *err))
+            /* A kube-apiserver that is starting refuses everything, so one such failure is not reported. */
+            bool is_excused = was_missing && !informer_served(i);
+            was_missing = *err && served_is_missing(i->client, i->used_version, i->resource, *err);
+            if (!was_missing && !is_excused)
                 return false;
             error_free(*err);
             *err = NULL;
+            if (!was_missing)
+                break;
             i->other_history = true; /* the stored objects may be of the other version */
             i->used_version = beta && i->used_version != beta ? beta : i->api_version;
         }

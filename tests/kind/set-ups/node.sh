@@ -93,7 +93,7 @@ containerdConfigPatches:
     on_node cp /dev/stdin /var/run/cdi/gpu.json <<<'{"cdiVersion": "0.5.0", "kind": "example.com/gpu", "devices": [{"name": "one", "containerEdits": {"env": ["GPU=one"]}}]}'
     prints GPU=one on_node ctr --namespace k8s.io run --rm --runc-binary crun --device example.com/gpu=one "$BUSYBOX" device env
     prints 'enable_cdi = true' on_node containerd config dump
-    kubectl get resourceslices
+    kubectl get resourceslices.v1beta1.resource.k8s.io
 }
 
 set_up_antrea() {
