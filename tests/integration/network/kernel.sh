@@ -42,7 +42,8 @@ touch "$HIDDEN/masq"
 check "the machine boots a kernel without nft_masq" cut_power one
 power_on one
 comes_to "the node is not Ready, and says why" '^False .*lacks CONFIG_NFT_MASQ' ready_condition
-check_fails "so does skiff status" 'CONFIG_NFT_MASQ' on one skiff status
+# Between kube-proxy's restarts, it reports only that kube-proxy is not running.
+check "so does skiff status" eventually 30 fails_with 'CONFIG_NFT_MASQ' on one skiff status
 rm "$HIDDEN/masq"
 comes_to "it is Ready when the module is there" '^True' ready_condition
 comes_to "with working Services" '^web-' from_pod client web
