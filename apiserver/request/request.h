@@ -105,7 +105,6 @@ struct write {
     const char *ns, *name, *sub;   /* "" when absent */
     bool dry_run;
     const cJSON *configuration; /* what an apply has sent; NULL in other writes */
-    bool applied;               /* server-side apply: the object brings its managedFields */
     enum field_validation field_validation;
     const struct delete_options *deletion; /* while something is deleted */
 };

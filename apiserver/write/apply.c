@@ -138,7 +138,6 @@ static void create_applied(struct write *w, const struct application *a)
     else if (meta_check_name(w, a->applied, &err) && write_may_create(w, &err))
         object = merge_applied(w, NULL, a->applied, a->who, a->force, &err);
     if (object) {
-        w->applied = true;
         write_create_object(w, object);
     } else {
         api_reply_error(w->req, err);

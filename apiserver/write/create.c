@@ -94,7 +94,7 @@ static bool note_manager(struct write *w, cJSON *object, struct error **err)
     struct field_manager who;
     if (!write_manager(w, &who, buffer, err))
         return false;
-    if (!w->applied)
+    if (!w->configuration)
         managed_update(w->r->type, object, NULL, &who);
     return true;
 }
