@@ -1,7 +1,7 @@
 /* The Kubernetes API server: its flags and the order of its start. Configuration files are read
  * first; then the watch caches are filled from the store; then authorization, admission, the
- * bootstrap objects, custom resources and the aggregator start. The port opens last, so no request
- * meets a half-started server. */
+ * bootstrap objects, custom resources and the aggregator start, and the port opens. The largest
+ * caches of a large store are loaded after that (storage/deferred.h). */
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
@@ -31,6 +31,7 @@
 #include "apiserver/server/endpoint_address.h"
 #include "apiserver/server/envtest.h"
 #include "apiserver/server/flow_route.h"
+#include "apiserver/storage/deferred.h"
 #include "apiserver/storage/prefix.h"
 #include "apiserver/storage/store_check.h"
 #include "apiserver/tracing/writes.h"
@@ -427,7 +428,7 @@ static bool run_apiserver(struct options *o, struct error **err)
                                          .max_writes = o->max_mutating};
     if (o->flow_socket)
         flow_route_start(o->flow_socket);
-    if (!server_start(&server, &options, err) ||
+    if (!server_start(&server, &options, err) || !storage_load_deferred(server.storage, err) ||
         !envtest_start(o->bind_address, o->config.secure_port, err))
         return false;
     log_info("Serving the API", "address", o->bind_address, "port", log_int(o->config.secure_port));

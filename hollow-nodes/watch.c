@@ -105,7 +105,7 @@ static int on_complete(http_reader *reader)
 {
     struct node *node = reader->data;
     node->watch_ended = true;
-    if (reader->status_code == 410)
+    if (reader->status_code != 200) /* a list that is refused too is retried after a pause */
         set_version(node, "");
     return 0;
 }

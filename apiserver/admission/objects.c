@@ -2,6 +2,7 @@
 #include <string.h>
 #include "apiserver/admission/admission.h"
 #include "apiserver/storage/cacher.h"
+#include "apiserver/storage/deferred.h"
 #include "apiserver/storage/packed.h"
 #include "common/json/json.h"
 
@@ -12,7 +13,9 @@ bool admission_each(struct storage *storage, const char *group, const char *plur
     struct cache *c = r ? storage_cache(storage, r) : NULL;
     if (!c)
         return true;
-    cleanup_buf struct buf prefix = {0}, unpacked = {0};
+    if (!cache_wait_loaded(c, NULL))
+ return false;
+ cleanup_buf struct buf prefix = {0}, unpacked = {0};
     cache_prefix(c, r->namespaced ? ns : "", &prefix);
     uint64_t revision;
     struct tree_root *root = cache_snapshot(c, &revision);

@@ -201,7 +201,8 @@ static int compare_offences(const void *a, const void *b)
 static void warn_of_pods(struct admission_request *a, const char *ns, struct pod_security_policy policy)
 {
     struct survey s = {.policy = policy, .until_ms = time_monotonic_ms() + PODS_CHECKED_MS};
-    admission_each(a->storage, "", "pods", ns, survey_pod, &s);
+    if (!admission_each(a->storage, "", "pods", ns, survey_pod, &s))
+        admission_warn(a, "failed to list pods while checking new PodSecurity enforce level");
     if (s.checked < s.all) {
         cleanup_free char *text =
             mem_printf("new PodSecurity enforce level only checked against the "

@@ -1,7 +1,9 @@
 /* The objects that a binding gives its policy as parameters, from the watch cache. */
+#include <stdlib.h>
 #include <string.h>
 #include "apiserver/admission/policy.h"
 #include "apiserver/admission/view.h"
+#include "apiserver/storage/deferred.h"
 #include "apiserver/storage/shown.h"
 #include "common/json/json.h"
 #include "common/base/text.h"
@@ -26,12 +28,30 @@ static bool add_named(struct storage *storage, const struct resource *r, const c
     return false;
 }
 
+static bool add_selected_from_store(struct storage *storage, const struct resource *r,
+                                    const char *ns, const struct label_selector *selector,
+                                    cJSON *found, struct error **err)
+{
+    struct stored **items = NULL;
+    size_t count = 0;
+    bool ok = storage_list(storage, resource_stored(r), ns, &items, &count, NULL, err);
+    for (size_t i = 0; i < count; i++) {
+        if (ok && label_selector_matches_flat(selector, items[i]->labels))
+            ok = add_param(r, items[i], found, err);
+        stored_unref(items[i]);
+    }
+    free(items);
+    return ok;
+}
+
 static bool add_selected(struct storage *storage, const struct resource *r, const char *ns,
                          const struct label_selector *selector, cJSON *found, struct error **err)
 {
     struct cache *c = storage_cache(storage, resource_stored(r));
     if (!c || !selector)
         return true;
+    if (cache_is_loading(c))
+        return add_selected_from_store(storage, r, ns, selector, found, err);
     cleanup_buf struct buf prefix = {0};
     cache_prefix(c, ns, &prefix);
     uint64_t revision;

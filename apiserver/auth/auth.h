@@ -50,11 +50,13 @@ void auth_forbidden(struct error **err, const struct auth_attributes *a, const c
 
 /* The name of the node when the user is a kubelet; NULL for anybody else. */
 const char *auth_node_name(const struct api_user *u);
-/* Kubelets' rights; `decided` is false when the user is none. */
-bool node_authorize(const struct auth_attributes *a, bool *decided, struct buf *reason);
+/* Kubelets' rights. Fails with 429 if the answer depends on pods that are not loaded yet. */
+bool node_authorize(const struct auth_attributes *a, bool may_wait, struct buf *reason,
+                    struct error **err);
 
-/* Starts to keep track of what the pods of each node refer to. */
-bool node_graph_start(struct storage *storage, struct error **err);
+void node_graph_start(struct storage *storage);
+/* Must have succeeded before node_graph_has() is called. */
+bool node_graph_is_ready(bool may_wait, struct error **err);
 /* Does a pod of the node need this object, or is it the node's own (a pod, an attachment, ...)?
  * Before the start (and in tests) nothing is known. */
 bool node_graph_has(const char *node, const char *resource, const char *ns, const char *name);

@@ -85,8 +85,9 @@ bool authentication_configure(const struct authentication_options *o,
 
 bool auth_start(const struct api_config *config, struct storage *storage, struct error **err)
 {
+    node_graph_start(storage);
     return token_start(config, storage, err) && rbac_watch_start(storage, err) &&
-           node_graph_start(storage, err) && revocation_start(storage, err);
+           revocation_start(storage, err);
 }
 
 bool auth_must_wait(struct error **err)
@@ -141,6 +142,8 @@ bool auth_authenticate_token(const char *token, const cJSON *audiences, bool may
     const cJSON *wanted = audiences && audiences->child ? audiences : token_api_audiences();
     if (token_file_authenticate(token, user))
         return check_audiences(wanted, NULL, found, err);
+    if (!may_wait && token_must_ask_store())
+        return auth_must_wait(err);
     cleanup_error struct error *of_account = NULL, *of_issuer = NULL, *of_webhook = NULL;
     if (token_authenticate(token, audiences, may_wait, user, found, &of_account))
         return true;

@@ -81,10 +81,12 @@ static enum auth_decision ask_authorizer(const struct authorizer *authorizer,
                                          const struct auth_attributes *a, unsigned flags,
                                          struct buf *reason, struct error **err)
 {
-    bool is_node;
     switch (authorizer->type) {
     case AUTHORIZER_NODE:
-        return node_authorize(a, &is_node, reason) ? AUTH_ALLOW : AUTH_NO_OPINION;
+        if (node_authorize(a, flags & AUTH_MAY_WAIT, reason, err))
+            return AUTH_ALLOW;
+        /* A later authorizer must not deny what this one would allow. The client gets the error. */
+        return *err ? AUTH_DENY : AUTH_NO_OPINION;
     case AUTHORIZER_RBAC:
         if (!rbac_allowed(a))
             return AUTH_NO_OPINION;

@@ -139,15 +139,20 @@ static bool in_scope(enum scope scope, const struct auth_attributes *a, const ch
     return false;
 }
 
-bool node_authorize(const struct auth_attributes *a, bool *decided, struct buf *reason)
+static bool depends_on_pods(enum scope scope, const struct auth_attributes *a)
+{
+    return *a->name && (scope == OF_NODE || scope == PODS_OF_NODE);
+}
+
+bool node_authorize(const struct auth_attributes *a, bool may_wait, struct buf *reason, struct error **err)
 {
     const char *node = auth_node_name(a->user);
-    *decided = node != NULL && a->is_resource;
-    if (!*decided)
+    if (!node || !a->is_resource)
         return false;
     for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
         if (!strcmp(rules[i].group, a->group) && !strcmp(rules[i].resource, a->resource) &&
             !strcmp(rules[i].subresource, a->subresource) && one_of(a->verb, rules[i].verbs))
-            return in_scope(rules[i].scope, a, node, reason);
+            return (!depends_on_pods(rules[i].scope, a) || node_graph_is_ready(may_wait, err)) &&
+                   in_scope(rules[i].scope, a, node, reason);
     return false;
 }

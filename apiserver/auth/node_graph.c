@@ -1,58 +1,24 @@
 /* Which objects the pods of each node need: a kubelet may read those and no others.
  *
- * A counted set of "node/resource/namespace/name", kept up to date by the watch cache's events. What a
- * pod refers to does not change after it was made (but for what refers_to_more_later() knows), so a pod is
- * parsed when it is bound and when it goes, not at every change of its status. */
-#include <pthread.h>
-#include <stdlib.h>
+ * Each question is answered from the node's pods, which the watch cache indexes. A node has few,
+ * and so there is nothing to build at a start, to keep up to date, or to hold in memory. */
 #include <string.h>
 #include "apiserver/auth/auth.h"
 #include "apiserver/auth/pod_references.h"
-#include "apiserver/storage/cacher.h"
+#include "apiserver/storage/deferred.h"
 #include "apiserver/storage/packed.h"
 #include "common/json/json.h"
-#include "common/json/json_arena.h"
 #include "common/json/json_fields.h"
-#include "common/base/log.h"
 #include "common/base/mem.h"
-#include "common/base/strmap.h"
-#include "common/base/thread.h"
+#include "common/base/text.h"
 #include "common/api/volumes.h"
 
-struct pending {
-    struct pending *next;
-    struct cache_event *event;
-};
-
-/* One per process; the mutex (the innermost lock) guards all but the caches. */
+/* Constant after the start. */
 static struct {
-    pthread_mutex_t mutex;
-    pthread_cond_t changed;
-    struct strmap set;
-    bool behind;   /* events were missed: the set must be built anew */
-    bool building; /* events wait in the queue until the snapshot was read */
-    struct pending *first, **last;
-    struct json_fields fields; /* of a pod; set at the start */
+    struct json_fields fields; /* of a pod */
     struct cache *cache; /* of pods */
     struct cache *volumes, *attachments, *slices, *certificate_requests;
-} graph = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
-
-/* --- what the pods of a node refer to --- */
-
-struct references {
-    struct strmap *set;
-    const char *node, *ns;
-    int by;
-};
-
-static void count_reference(void *ctx, const char *resource, const char *name)
-{
-    const struct references *r = ctx;
-    if (!*name)
-        return;
-    cleanup_free char *key = mem_printf("%s/%s/%s/%s", r->node, resource, r->ns, name);
-    strmap_count(r->set, key, r->by);
-}
+} graph;
 
 static const char *node_of(const struct stored *pod)
 {
@@ -60,128 +26,7 @@ static const char *node_of(const struct stored *pod)
                                  : ""; /* spec.nodeName is a pod's first selectable field */
 }
 
-static void count_pod(struct strmap *set, const struct stored *pod, int by)
-{
-    if (!*node_of(pod))
-        return;
-    cleanup_buf struct buf unpacked = {0};
-    json_arena_enter();
-    cleanup_json cJSON *json = json_parse_fields(stored_text(pod, &unpacked), pod->len, &graph.fields, NULL);
-    json_arena_leave();
-    struct references r = {.set = set, .node = node_of(pod), .ns = pod->ns, .by = by};
-    pod_visit_references(json, count_reference, &r);
-}
-
-/* Most of what a pod refers to is fixed when it is made; these members may come later. */
-static bool refers_to_more_later(const struct stored *pod)
-{
-    static const char *const members[] = {"\"ephemeralContainers\"", "\"resourceClaimStatuses\"",
-                                          "\"extendedResourceClaimStatus\""};
-    for (size_t i = 0; i < ARRAY_LEN(members); i++)
-        if (memmem(pod->json, pod->len, members[i], strlen(members[i])))
-            return true;
-    return false;
-}
-
-/* With the mutex held. */
-static void count_event_references(struct strmap *set, const struct cache_event *e)
-{
-    const struct stored *before = e->old, *after = e->type == EVENT_DELETED ? NULL : e->object;
-    if (e->type == EVENT_DELETED && !before)
-        before = e->object;
-    if (before && after && !strcmp(node_of(before), node_of(after)) && !refers_to_more_later(after) &&
-        !refers_to_more_later(before))
-        return;
-    if (after)
-        count_pod(set, after, 1);
-    if (before)
-        count_pod(set, before, -1);
-}
-
-static void apply_or_queue_event(struct cache_watcher *w, struct cache_event *e)
-{
-    (void)w;
-    pthread_mutex_lock(&graph.mutex);
-    if (graph.building) {
-        struct pending *p = mem_alloc(sizeof *p);
-        p->event = cache_event_ref(e);
-        *graph.last = p;
-        graph.last = &p->next;
-    } else {
-        count_event_references(&graph.set, e);
-    }
-    pthread_mutex_unlock(&graph.mutex);
-}
-
-static void on_cache_reset(struct cache_watcher *w)
-{
-    (void)w;
-    pthread_mutex_lock(&graph.mutex);
-    graph.behind = true;
-    pthread_cond_signal(&graph.changed);
-    pthread_mutex_unlock(&graph.mutex);
-}
-
-/* --- building it --- */
-
-/* With the mutex held: the events that came meanwhile, applied to set (NULL: dropped). */
-static void take_pending(struct strmap *set)
-{
-    for (struct pending *p = graph.first, *next; p; p = next) {
-        next = p->next;
-        if (set)
-            count_event_references(set, p->event);
-        cache_event_unref(p->event);
-        free(p);
-    }
-    graph.first = NULL;
-    graph.last = &graph.first;
-}
-
-static void build_graph(struct cache_watcher *watcher)
-{
-    cache_unwatch(graph.cache, watcher);
-    pthread_mutex_lock(&graph.mutex);
-    take_pending(NULL);
-    graph.behind = false;
-    graph.building = true;
-    pthread_mutex_unlock(&graph.mutex);
-
-    *watcher = (struct cache_watcher){.deliver = apply_or_queue_event, .reset = on_cache_reset};
-    uint64_t revision;
-    struct tree_root *root = cache_watch_list(graph.cache, watcher, &revision);
-    struct strmap fresh = {0};
-    struct tree_cursor cursor;
-    struct stored *pod;
-    tree_seek(&cursor, root, "", false);
-    while ((pod = tree_next(&cursor)))
-        count_pod(&fresh, pod, 1);
-    tree_root_unref(root);
-
-    pthread_mutex_lock(&graph.mutex);
-    take_pending(&fresh);
-    struct strmap old = graph.set;
-    graph.set = fresh;
-    graph.building = false;
-    pthread_mutex_unlock(&graph.mutex);
-    strmap_clear(&old, NULL);
-}
-
-static void *maintain_graph(void *arg)
-{
-    (void)arg;
-    static struct cache_watcher watcher;
-    for (;;) {
-        build_graph(&watcher);
-        pthread_mutex_lock(&graph.mutex);
-        while (!graph.behind)
-            pthread_cond_wait(&graph.changed, &graph.mutex);
-        pthread_mutex_unlock(&graph.mutex);
-    }
-    return NULL;
-}
-
-bool node_graph_start(struct storage *storage, struct error **err)
+void node_graph_start(struct storage *storage)
 {
     graph.volumes = storage_cache(storage, resource_find("", "v1", "persistentvolumes"));
     graph.attachments =
@@ -190,28 +35,60 @@ bool node_graph_start(struct storage *storage, struct error **err)
     graph.certificate_requests =
         storage_cache(storage, resource_find("certificates.k8s.io", "v1beta1", "podcertificaterequests"));
     graph.cache = storage_cache(storage, resource_find("", "v1", "pods"));
-    if (!graph.cache)
-        return true;
     json_fields_add(&graph.fields, pod_reference_fields);
-    return thread_start_detached(maintain_graph, NULL, err);
+}
+
+bool node_graph_is_ready(bool may_wait, struct error **err)
+{
+    return may_wait ? cache_wait_loaded(graph.cache, err) : cache_require_loaded(graph.cache, err);
 }
 
 /* --- questions --- */
 
-static bool set_has(const char *node, const char *resource, const char *ns, const char *name)
+struct search {
+    const char *resource, *name;
+    bool found;
+};
+
+static void match_reference(void *ctx, const char *resource, const char *name)
 {
-    cleanup_free char *key = mem_printf("%s/%s/%s/%s", node, resource, ns, name);
-    pthread_mutex_lock(&graph.mutex);
-    bool found = strmap_has(&graph.set, key);
-    pthread_mutex_unlock(&graph.mutex);
+    struct search *search = ctx;
+    search->found |= same_text(resource, search->resource) && same_text(name, search->name);
+}
+
+static bool pod_refers_to(const struct stored *pod, const char *resource, const char *name)
+{
+    cleanup_buf struct buf unpacked = {0};
+    const char *text = stored_text(pod, &unpacked);
+    /* Saves parsing most pods. The claim of an ephemeral volume is named after its pod. */
+    if (!strstr(text, name) && !text_after(name, pod->name))
+        return false;
+    cleanup_json cJSON *json = json_parse_fields(text, pod->len, &graph.fields, NULL);
+    struct search search = {.resource = resource, .name = name};
+    pod_visit_references(json, match_reference, &search);
+    return search.found;
+}
+
+static bool node_uses(const char *node, const char *resource, const char *ns, const char *name)
+{
+    if (!graph.cache || !*name)
+        return false;
+    uint64_t revision;
+    struct tree_root *root = cache_snapshot_of(graph.cache, &(struct cache_selection){.node = node}, &revision);
+    struct tree_cursor cursor;
+    bool found = false;
+    tree_seek(&cursor, root, "", false);
+    for (const struct stored *pod; !found && (pod = tree_next(&cursor));)
+        found = same_text(pod->ns, ns) && same_text(node_of(pod), node) && pod_refers_to(pod, resource, name);
+    tree_root_unref(root);
     return found;
 }
 
 /* Is it the volume of a claim that a pod of the node uses? */
 static bool volume_is_used(const char *node, const cJSON *volume)
 {
-    return set_has(node, "persistentvolumeclaims", json_str_or(volume, "spec.claimRef.namespace", ""),
-                   json_str_or(volume, "spec.claimRef.name", ""));
+    return node_uses(node, "persistentvolumeclaims", json_str_or(volume, "spec.claimRef.namespace", ""),
+                     json_str_or(volume, "spec.claimRef.name", ""));
 }
 
 /* A directory of the node: its kubelet removes it when nobody claims it any more. */
@@ -292,6 +169,6 @@ bool node_graph_has(const char *node, const char *resource, const char *ns, cons
         cleanup_json cJSON *object = cached(with_node_name, ns, name);
         return !strcmp(json_str_or(object, "spec.nodeName", ""), node);
     }
-    return set_has(node, resource, ns, name) ||
+    return node_uses(node, resource, ns, name) ||
            (!strcmp(resource, "secrets") && secret_of_a_volume(node, ns, name));
 }

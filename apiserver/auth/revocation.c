@@ -3,13 +3,17 @@
 #include "apiserver/backend/node_tunnels.h"
 #include "apiserver/request/request.h"
 #include "apiserver/storage/cacher.h"
+#include "apiserver/storage/deferred.h"
 #include "common/api/revocation_list.h"
 #include "common/base/text.h"
 #include "common/base/thread.h"
+#include "common/base/timefmt.h"
 #include "common/http/httpd_revocation.h"
 
 static struct {
+    struct storage *storage;
     struct cache *config_maps;
+
     struct cache_watcher watcher;
     sem_t changed;
     pthread_mutex_t mutex; /* guards the list */
@@ -44,6 +48,20 @@ static void on_event(struct cache_watcher *watcher, struct cache_event *event)
         request_reload(watcher);
 }
 
+static void use_list(const struct stored *stored)
+{
+    cJSON *list = stored ? json_parse(stored->json, stored->len, NULL) : NULL;
+    pthread_mutex_lock(&self.mutex);
+    bool is_same = json_equal(list, self.list);
+    cJSON_Delete(self.list);
+    self.list = list;
+    pthread_mutex_unlock(&self.mutex);
+    if (is_same)
+        return;
+    httpd_revoke_clients(is_revoked);
+    node_tunnels_close_all();
+}
+
 static void load_list(void)
 {
     /* A reset of the cache has ended the watch. */
@@ -55,17 +73,27 @@ static void load_list(void)
         return;
     cleanup_stored struct stored *stored =
         cache_get(self.config_maps, "kube-system", REVOCATION_LIST_NAME);
-    cJSON *list = stored ? json_parse(stored->json, stored->len, NULL) : NULL;
-    pthread_mutex_lock(&self.mutex);
-    cJSON_Delete(self.list);
-    self.list = list;
-    pthread_mutex_unlock(&self.mutex);
-    httpd_revoke_clients(is_revoked);
-    node_tunnels_close_all();
+    use_list(stored);
+}
+
+static bool load_list_from_store(struct error **err)
+{
+    struct error *why = NULL;
+    cleanup_stored struct stored *stored = storage_get(
+        self.storage, cache_resource(self.config_maps), "kube-system", REVOCATION_LIST_NAME, &why);
+    bool ok = stored || why->code == 404;
+    if (ok)
+        use_list(stored);
+    error_move(ok ? NULL : err, why);
+    return ok;
 }
 
 static void *follow_changes(void *unused)
 {
+    enum { POLL_MS = 200 };
+    for (; cache_is_loading(self.config_maps); time_sleep_ms(POLL_MS))
+        load_list_from_store(NULL);
+    load_list();
     for (;;)
         if (sem_wait(&self.changed) == 0)
             load_list();
@@ -79,6 +107,11 @@ bool revocation_start(struct storage *storage, struct error **err)
     if (!self.config_maps)
         return true;
     sem_init(&self.changed, 0, 0);
-    load_list();
+    self.storage = storage;
+    httpd_revoke_clients(is_revoked);
+    if (!cache_is_loading(self.config_maps))
+        load_list();
+    else if (!load_list_from_store(err))
+        return false;
     return thread_start_detached(follow_changes, NULL, err);
 }

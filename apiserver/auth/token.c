@@ -11,6 +11,7 @@
 #include "apiserver/object/metadata.h"
 #include "apiserver/schema/field_errors.h"
 #include "apiserver/storage/cacher.h"
+#include "apiserver/storage/deferred.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -32,6 +33,7 @@ static struct {
     const char *issuers; /* all that are accepted, joined by commas */
     cJSON *audiences; /* of the API */
     struct storage *storage;
+    struct cache *pods, *secrets;
 } tokens;
 
 /* Claims of tokens whose signature was good, by the token's hash: a signature costs more than all
@@ -62,6 +64,8 @@ static char **split(const char *text)
 bool token_start(const struct api_config *config, struct storage *storage, struct error **err)
 {
     tokens.storage = storage;
+    tokens.pods = storage ? storage_cache(storage, resource_find("", "v1", "pods")) : NULL;
+    tokens.secrets = storage ? storage_cache(storage, resource_find("", "v1", "secrets")) : NULL;
     char **issuers = split(config->service_account_issuer);
     tokens.issuer = mem_strdup(*issuers ? *issuers : DEFAULT_ISSUER);
     tokens.issuers = mem_strdup(*issuers ? config->service_account_issuer : DEFAULT_ISSUER);
@@ -97,7 +101,14 @@ struct stored *token_cached(const char *plural, const char *ns, const char *name
 {
     const struct resource *r = resource_find("", "v1", plural);
     struct cache *c = r && tokens.storage ? storage_cache(tokens.storage, r) : NULL;
+    if (cache_is_loading(c))
+        return storage_get(tokens.storage, r, ns, name, NULL);
     return c ? cache_get(c, ns, name) : NULL;
+}
+
+bool token_must_ask_store(void)
+{
+    return cache_is_loading(tokens.pods) || cache_is_loading(tokens.secrets);
 }
 
 static bool exists_with_uid(const char *plural, const char *ns, const char *name, const char *uid)

@@ -21,3 +21,6 @@ bool token_request(struct api_request *req, cJSON *request, struct error **err);
 bool token_keep_usage(struct storage *storage, struct error **err);
 /* /openid/v1/jwks and /.well-known/openid-configuration; true when it was one of them. */
 bool token_issuer_serve(struct api_request *req);
+
+/* Whether checking a token may block, because a cache that it reads is still loading. */
+bool token_must_ask_store(void);

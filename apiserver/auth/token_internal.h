@@ -6,7 +6,8 @@
 
 struct jwt_keys;
 const struct jwt_keys *token_keys(void);
-/* A core resource's object as the watch cache has it; a reference, or NULL. */
+/* A core resource's object as the watch cache has it; a reference, or NULL. Asks the store while
+ * that cache is loading. */
 struct stored *token_cached(const char *plural, const char *ns, const char *name);
 
 /* Do the claims, whose signature is good, say that it is in a Secret? */

@@ -47,6 +47,7 @@ static struct {
     struct storage *storage;
     const struct resource *resource;
     struct cache_follower follower;
+    bool has_started;
     sem_t wake;
     struct served *served;
     cJSON *summaries; /* of all definitions */
@@ -71,7 +72,7 @@ static struct custom *build_custom_resources(const struct served *s, const cJSON
     cleanup_error struct error *err = NULL;
     custom->origin.unlisted = definition_awaits_ca_bundle(crd);
     if (!custom->stored ||
-        (custom->origin.cache = storage_add_cache(self.storage, custom->stored, &err)))
+        (custom->origin.cache = storage_add_cache(self.storage, custom->stored, !self.has_started, &err)))
         return custom;
     log_warn("The objects of a custom resource cannot be read yet", "crd", s->name, "err",
              error_message(err));
@@ -418,5 +419,6 @@ bool crd_start(struct storage *storage, struct error **err)
     sem_init(&self.wake, 0, 0);
     cache_follow(&self.follower, storage_cache(storage, self.resource), &self.wake);
     sync_definitions(false); /* before the first request comes */
+    self.has_started = true;
     return thread_start_detached(follow_definitions, NULL, err);
 }

@@ -9,6 +9,7 @@
 #include "apiserver/request/query.h"
 #include "apiserver/server/faulty_request.h"
 #include "apiserver/server/flow_route.h"
+#include "apiserver/storage/deferred.h"
 #include "apiserver/tracing/denials.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
@@ -81,7 +82,8 @@ static int estimate_seats(const struct api_request *req)
     if (!r)
         return 1;
     struct cache *cache = storage_cache(req->storage, r);
-    int64_t count = cache ? (int64_t)count_objects(cache, i->ns) : 0, limit = 0;
+    int64_t count = cache && !cache_is_loading(cache) ? (int64_t)count_objects(cache, i->ns) : 0,
+            limit = 0;
     resource_release(r);
     const char *revision = httpd_query(req->http, "resourceVersion");
     bool paged = !revision || strcmp(revision, "0") != 0;

@@ -1,12 +1,13 @@
 /* What the server tells about itself: /healthz, /livez, /readyz, /version, /metrics,
  * /debug/api_priority_and_fairness and the index at /. Requests are counted for the metrics here
- * too. Of the health checks only those of etcd and KMS can fail; they are answered in a callback,
- * once the store has been asked. */
+ * too. Of the health checks only those of etcd, KMS and the caches can fail; they are answered in
+ * a callback, once the store has been asked. */
 #include <string.h>
 
 #include "apiserver/aggregator/aggregator.h"
 #include "apiserver/encryption/encryption.h"
 #include "apiserver/server/server.h"
+#include "apiserver/storage/deferred.h"
 #include "common/base/architecture.h"
 #include "common/program/component.h"
 #include "common/json/json.h"
@@ -127,9 +128,9 @@ static void reply_plain(struct server_request *q, int status, const char *text)
     request_done(q);
 }
 
-/* What is looked at, under which paths. All but the store and KMS hold by themselves: requests are
- * answered only when the start-up is through and the caches are filled. */
-enum { LIVE = 1, READY = 2, ASKS_STORE = 4, HEALTHZ = 8, ASKS_KMS = 16 };
+/* What is looked at, under which paths. Those that ask nobody hold by themselves: requests are
+ * answered only when the start-up is through. */
+enum { LIVE = 1, READY = 2, ASKS_STORE = 4, HEALTHZ = 8, ASKS_KMS = 16, ASKS_CACHES = 32 };
 static const struct {
     const char *name;
     unsigned where;
@@ -139,7 +140,7 @@ static const struct {
     {"etcd", LIVE | READY | ASKS_STORE},
     {"etcd-readiness", READY | ASKS_STORE},
     {"kms-providers", READY | HEALTHZ | ASKS_KMS},
-    {"informer-sync", READY},
+    {"informer-sync", READY | ASKS_CACHES},
     {"poststarthook/start-system-namespaces-controller", LIVE | READY},
     {"poststarthook/rbac/bootstrap-roles", LIVE | READY},
     {"poststarthook/scheduling/bootstrap-system-priority-classes", LIVE | READY},
@@ -153,9 +154,10 @@ static bool is_check_offered(size_t i, unsigned where)
            (!(checks[i].where & ASKS_KMS) || encryption_kms_health() != KMS_UNUSED);
 }
 
-static bool has_check_failed(size_t i, const struct error *store)
+static bool has_check_failed(const struct server_request *q, size_t i, const struct error *store)
 {
     return (store && (checks[i].where & ASKS_STORE)) ||
+           ((checks[i].where & ASKS_CACHES) && storage_load_is_failing(q->pub.storage)) ||
            ((checks[i].where & ASKS_KMS) && encryption_kms_health() == KMS_FAILING);
 }
 
@@ -206,7 +208,7 @@ static void reply_checks(struct server_request *q, const struct error *store)
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
         if (!is_check_offered(i, where) || (*only && strcmp(checks[i].name, only) != 0))
             continue;
-        bool bad = has_check_failed(i, store);
+        bool bad = has_check_failed(q, i, store);
         if (excluded(q, checks[i].name)) {
             buf_printf(&b, "[+]%s excluded: ok\n", checks[i].name);
             continue;
@@ -247,7 +249,7 @@ static void reply_metrics(struct server_request *q)
     for (size_t i = 0; i < all->count; i++) {
         const struct resource *r = all->items[i];
         struct cache *c = r->stored_as ? NULL : storage_cache(q->pub.storage, r);
-        if (!c)
+        if (!c || cache_is_loading(c))
             continue;
         uint64_t at;
         struct tree_root *root = cache_snapshot(c, &at);
@@ -323,7 +325,7 @@ static void reply_slis(void *userdata, const struct error *store)
     buf_adds(&b, "# HELP kubernetes_healthcheck [STABLE] This metric records the result of a single "
                  "healthcheck.\n# TYPE kubernetes_healthcheck gauge\n");
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
-        int good = !has_check_failed(i, store);
+        int good = !has_check_failed(q, i, store);
         if (checks[i].where & LIVE)
             buf_printf(&b, "kubernetes_healthcheck{name=\"%s\",type=\"livez\"} %d\n", checks[i].name,
                        good);

@@ -11,6 +11,7 @@
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/server/server.h"
+#include "apiserver/storage/deferred.h"
 #include "apiserver/storage/packed.h"
 #include "apiserver/storage/shown.h"
 #include "common/json/json.h"
@@ -36,7 +37,7 @@ static void get_converted(struct server_request *q)
     cleanup_error struct error *err = NULL;
     struct stored *s = q->state;
     q->state_free = NULL;
-    if (conversion_show(q->pub.resource, &s, 1, &err))
+    if (!q->pub.resource->conversion || conversion_show(q->pub.resource, &s, 1, &err))
         api_reply_stored(&q->pub, 200, s);
     else
         api_reply_error(&q->pub, err);
@@ -55,14 +56,31 @@ bool read_may_go_on(struct server_request *q, const struct error *failed)
     return false;
 }
 
+/* On a worker, while the cache is loading. */
+static void get_from_store(struct server_request *q)
+{
+    struct api_request *req = &q->pub;
+    cleanup_error struct error *err = NULL;
+    q->state = storage_get(req->storage, req->resource, req->resource->namespaced ? req->info.ns : "",
+                           req->info.name, &err);
+    if (q->state)
+        get_converted(q);
+    else
+        reply_error_done(q, err);
+}
+
 static void get_ready(void *userdata, const struct error *failed)
 {
     struct server_request *q = userdata;
     struct api_request *req = &q->pub;
+    struct cache *cache = storage_cache(req->storage, req->resource);
+    if (!failed && cache_is_loading(cache)) {
+        request_to_worker(q, get_from_store);
+        return;
+    }
     if (!read_may_go_on(q, failed))
         return;
-    struct stored *s = cache_get(storage_cache(req->storage, req->resource),
-                                 req->resource->namespaced ? req->info.ns : "", req->info.name);
+    struct stored *s = cache_get(cache, req->resource->namespaced ? req->info.ns : "", req->info.name);
     if (s && req->resource->conversion) {
         q->state = s;
         q->state_free = release_object;
@@ -511,10 +529,17 @@ static void list_here_or_on_worker(struct server_request *q)
         request_to_worker(q, list_from_snapshot);
 }
 
+static void list_from_store(struct server_request *q);
+
 static void list_ready(void *userdata, const struct error *failed)
 {
     struct server_request *q = userdata;
     struct list *l = q->state;
+    if (!failed && cache_is_loading(l->cache)) {
+        l->revision = storage_revision(q->pub.storage);
+        request_to_worker(q, list_from_store);
+        return;
+    }
     if (!read_may_go_on(q, failed))
         return;
     const struct cache_selection selection = filter_selection(&l->filter);
@@ -661,7 +686,11 @@ void serve_list(struct server_request *q)
         o->limit = 0;
     else if (!o->has_continue && o->has_revision && o->limit && o->match == MATCH_UNSET)
         o->match = MATCH_EXACT;
-    if (o->has_continue && o->continue_revision)
+    /* Every informer lists after a restart. Serving those from the store would delay the load. */
+    bool is_cheap = o->limit > 0 && *l->filter.ns && !l->filter.selects;
+    if (!is_cheap && !cache_require_loaded(l->cache, &err))
+        reply_error_done(q, err);
+    else if (o->has_continue && o->continue_revision)
         list_at(q, o->continue_revision);
     else if (o->has_continue || !o->has_revision)
         storage_consistent(q->pub.storage, list_ready, q);

@@ -10,6 +10,7 @@
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/server/faulty_watch.h"
 #include "apiserver/server/watch_internal.h"
+#include "apiserver/storage/deferred.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -361,7 +362,7 @@ static bool prepare_watch(struct server_request *q, struct watch_request *r, str
                       &w->filter, err))
         return false;
     w->base.selection = filter_selection(&w->filter);
-    return true;
+    return cache_require_loaded(w->cache, err);
 }
 
 void serve_watch(struct server_request *q)

@@ -4,6 +4,7 @@
  * delivered. */
 #include "apiserver/storage/cacher.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -171,6 +172,8 @@ struct cache *cache_new(struct storage *s, const struct resource *r)
     c->prefix_len = strlen(c->prefix);
     pthread_mutex_init(&c->watchers_mutex, NULL);
     pthread_mutex_init(&c->tree_mutex, NULL);
+    pthread_mutex_init(&c->loading_mutex, NULL);
+    c->waiting_end = &c->waiting;
     tree_init(&c->tree);
     cache_index_init(&c->index, r);
     c->packer = packer_new(r);
@@ -196,6 +199,8 @@ void cache_free(struct cache *c)
     packer_free(c->packer);
     free(c->name);
     free(c->prefix);
+    cache_drop_queue(c);
+    pthread_mutex_destroy(&c->loading_mutex);
     pthread_mutex_destroy(&c->tree_mutex);
     pthread_mutex_destroy(&c->watchers_mutex);
     free(c);
@@ -293,6 +298,7 @@ void cache_apply(struct cache *c, const char *key, struct stored *object, uint64
 
 struct stored *cache_get_packed(struct cache *c, const char *ns, const char *name)
 {
+    assert(!c->loading);
     cleanup_buf struct buf key = {0};
     cache_prefix(c, ns, &key);
     buf_adds(&key, name);
@@ -318,6 +324,7 @@ static uint64_t shown_revision(struct cache *c)
 
 struct tree_root *cache_snapshot(struct cache *c, uint64_t *revision)
 {
+    assert(!c->loading);
     pthread_mutex_lock(&c->tree_mutex);
     struct tree_root *root = tree_snapshot(&c->tree);
     *revision = shown_revision(c);
@@ -328,6 +335,7 @@ struct tree_root *cache_snapshot(struct cache *c, uint64_t *revision)
 struct tree_root *cache_snapshot_of(struct cache *c, const struct cache_selection *selection,
                                     uint64_t *revision)
 {
+    assert(!c->loading);
     bool is_one = selection->name && !c->custom && (selection->ns || !c->resource->namespaced);
     cleanup_buf struct buf key = {0};
     struct tree found = {0};
@@ -369,7 +377,7 @@ void cache_walk_end(struct cache_walk *walk)
 struct tree_root *cache_snapshot_at(struct cache *c, uint64_t revision)
 {
     struct tree_root *root = NULL;
-    if (revision < atomic_load(&c->storage->compacted))
+    if (c->loading || revision < atomic_load(&c->storage->compacted))
         return NULL;
     pthread_mutex_lock(&c->tree_mutex);
     if (revision >= c->revision && revision <= shown_revision(c)) {
@@ -439,6 +447,7 @@ void cache_tidy(struct cache *c)
 
 bool cache_watch(struct cache *c, struct cache_watcher *w, struct error **err)
 {
+    assert(!c->loading);
     pthread_mutex_lock(&c->watchers_mutex);
     struct event_ring *r = &c->ring;
     bool ok = w->since >= r->floor;

@@ -51,11 +51,15 @@ struct cache {
     /* Only then (added.c); guarded by storage->custom_mutex. */
     int holders;
     struct cache *next;
-    /* Also only then; guarded by loading_mutex, which is taken before the others. */
+    /* Guarded by loading_mutex, which is taken before the others (late_load.c). */
     pthread_mutex_t loading_mutex;
-    bool loading;
-    uint64_t loaded; /* what the load has shown: later changes are applied */
+    atomic_bool loading; /* never set again once a request can reach the cache */
+    bool is_queuing;     /* no change is missing from `waiting` */
+    uint64_t loaded;     /* what the load has shown: later changes are applied */
     struct change_waiting *waiting, **waiting_end;
+    /* Only for the thread that loads it. */
+    bool is_deferred;
+    uint64_t first_revision; /* to be loaded; 0 for the newest */
 };
 struct cache *cache_new(struct storage *s, const struct resource *r);
 static inline bool cache_has_key(const struct cache *c, const char *key)
@@ -97,8 +101,13 @@ struct storage {
     int64_t compaction_interval_ms, event_ttl_seconds;
     int timeout_ms; /* of a request's question to the store */
 
+    pthread_mutex_t load_mutex; /* keeps a background load and a load of everything apart */
+    atomic_bool defers_loads, deferred_load_fails;
+    bool has_load_thread;
+    pthread_t load_thread;
+
     pthread_mutex_t mutex;  /* all below */
-    pthread_cond_t changed; /* ready, stopping */
+    pthread_cond_t changed; /* ready, stopping, a deferred cache is loaded */
     pthread_cond_t asked;   /* asking is not empty, stopping */
     bool ready;
     struct waiter *asking, *asking_end; /* want a question to be put to the store */
@@ -129,14 +138,35 @@ void sync_note_written(struct storage *s, struct stored *object);
 
 /* --- load.c --- */
 struct load;
-/* Fills the load's trees and sets its revision. */
-bool load_all_objects(struct storage *storage, struct load *load, struct error **err);
+/* Adds the objects with keys from `from` to before `end` to the load's trees. A load without a
+ * revision gets the newest. */
+bool load_range(struct storage *storage, struct load *load, const char *from, const char *end,
+                struct error **err);
+/* The number of keys with that prefix, or -1. Loading the first shows whether it can be decrypted.
+ */
+int64_t load_count(struct storage *storage, struct load *load, const char *prefix, bool loads_first,
+                   struct error **err);
+
+char *key_after_prefix(const char *prefix);
+
+/* --- deferred.c --- */
+/* The first load. In a large store it leaves out the caches that it marks as deferred. */
+bool load_essential_objects(struct storage *storage, struct load *load, struct error **err);
+/* Loads a new cache of a custom resource, or defers that. */
+bool load_custom_objects(struct cache *cache, bool may_defer, struct error **err);
+
+/* --- late_load.c --- */
+/* One attempt to fill a cache that is loading. */
+bool cache_load_late(struct cache *c, struct error **err);
+void cache_begin_queue(struct cache *c);
+void cache_drop_queue(struct cache *c);
+/* These three run on the thread that follows the store: for a change, for one that cannot be read,
+ * and after a load of everything. object and tree are taken. */
+void cache_change(struct cache *c, const char *key, struct stored *object, uint64_t revision);
+void cache_miss_change(struct cache *c);
+void cache_replace(struct cache *c, struct tree *tree, uint64_t revision);
 
 /* --- added.c --- */
-/* A change that the store tells of, and a new load of everything; on the thread that follows the
- * store. object and tree are taken. */
-void cache_change(struct cache *c, const char *key, struct stored *object, uint64_t revision);
-void cache_replace(struct cache *c, struct tree *tree, uint64_t revision);
 /* The cache that a key belongs to, or NULL; held. */
 struct cache *storage_find_cache(struct storage *s, const char *key);
 void cache_cleanup(struct cache **c);
@@ -163,6 +193,7 @@ struct load {
 void unreadable_note(const struct cache *c, const char *key, const struct buf *sealed,
                      const struct error *why);
 void unreadable_forget(struct storage *s, const char *key);
+void unreadable_forget_cache(const struct cache *c);
 /* What is not noted again between these two calls is forgotten. */
 void unreadable_begin_load(struct storage *s);
 void unreadable_end_load(struct storage *s);

@@ -1,7 +1,7 @@
-/* Reads all objects from the store at one revision. A small cluster fits into the first page. For
- * the rest, the keys are listed first and cut into pages, which several threads fetch and decode.
- * That also spares the store from counting all remaining keys for every page, which etcd's API
- * demands of a range with a limit. */
+/* Reads a range of objects from the store at one revision. A small cluster fits into the first
+ * page. For the rest, the keys are listed first and cut into pages, which several threads fetch and
+ * decode. That also spares the store from counting all remaining keys for every page, which etcd's
+ * API demands of a range with a limit. */
 #include <inttypes.h>
 #include "apiserver/storage/cacher_internal.h"
 #include "apiserver/storage/packed.h"
@@ -14,6 +14,7 @@ enum { PAGE = 500, SMALL_PAGE = 100, KEYS_PAGE = 20000, THREADS_MAX = 4, TIMEOUT
 struct loader {
     struct storage *storage;
     struct load *load;
+    const char *end;
     struct bound {
         char *key;
         bool is_needed; /* the page that begins here has a key that is loaded or counted now */
@@ -24,21 +25,24 @@ struct loader {
     struct error *failure;
 };
 
-/* limit 0: none. */
+/* limit 0: none. only: "keys", "count" or NULL. */
 static cJSON *fetch_range(struct loader *l, const char *from, const char *end, int limit,
-                          bool keys_only, struct error **err)
+                          const char *only, struct error **err)
 {
     cleanup_buf struct buf body = {0};
     buf_addc(&body, '{');
     etcd_add_bytes(&body, "key", from, strlen(from));
     buf_addc(&body, ',');
     etcd_add_bytes(&body, "range_end", end, strlen(end));
-    buf_printf(&body, ",\"limit\":\"%d\",\"revision\":\"%" PRIu64 "\",\"keys_only\":%s}", limit,
-               l->load->revision, keys_only ? "true" : "false");
+    if (only)
+        buf_printf(&body, ",\"%s_only\":true", only);
+    buf_printf(&body, ",\"limit\":\"%d\",\"revision\":\"%" PRIu64 "\"}", limit, l->load->revision);
     cJSON *answer = NULL;
     enum etcd_outcome outcome =
         etcd_call(l->storage->etcd, "/v3/kv/range", body.data, true, TIMEOUT_MS, &answer, err);
-    return outcome == ETCD_DONE ? answer : NULL;
+    if (outcome == ETCD_DONE && !l->load->revision)
+        l->load->revision = etcd_header_revision(answer);
+    return answer;
 }
 
 static char *key_of(const cJSON *kv)
@@ -102,8 +106,8 @@ static void add_bound(struct loader *l, char *key_taken)
 static bool find_bounds(struct loader *l, struct error **err)
 {
     for (bool more = true; more;) {
-        cleanup_json cJSON *answer = fetch_range(l, l->bounds[l->bound_count - 1].key,
-                                                 storage_prefix_end(), KEYS_PAGE, true, err);
+        cleanup_json cJSON *answer =
+            fetch_range(l, l->bounds[l->bound_count - 1].key, l->end, KEYS_PAGE, "keys", err);
         if (!answer)
             return false;
         const cJSON *kv;
@@ -117,7 +121,7 @@ static bool find_bounds(struct loader *l, struct error **err)
         more = json_bool(answer, "more", false) && l->bound_count > bounds_before;
     }
     l->bounds[l->bound_count - 1].is_needed = true; /* its keys may not all have been listed */
-    add_bound(l, mem_strdup(storage_prefix_end()));
+    add_bound(l, mem_strdup(l->end));
     return true;
 }
 
@@ -140,7 +144,7 @@ static void *load_pages(void *loader)
         struct error *err = NULL;
         json_arena_enter();
         cleanup_json cJSON *answer =
-            fetch_range(l, l->bounds[i].key, l->bounds[i + 1].key, 0, false, &err);
+            fetch_range(l, l->bounds[i].key, l->bounds[i + 1].key, 0, NULL, &err);
         bool is_loaded = answer && load_objects(l, answer, NULL, &err);
         json_arena_leave();
         if (is_loaded)
@@ -170,14 +174,31 @@ static bool load_in_parallel(struct loader *l, struct error **err)
     return false;
 }
 
-bool load_all_objects(struct storage *storage, struct load *load, struct error **err)
+char *key_after_prefix(const char *prefix)
+{
+    char *key = mem_strdup(prefix);
+    key[strlen(key) - 1]++;
+    return key;
+}
+
+int64_t load_count(struct storage *storage, struct load *load, const char *prefix, bool loads_first,
+                   struct error **err)
 {
     struct loader l = {.storage = storage, .load = load, .lock = PTHREAD_MUTEX_INITIALIZER};
-    cleanup_json cJSON *first =
-        fetch_range(&l, storage_prefix(), storage_prefix_end(), PAGE, false, err);
+    cleanup_free char *end = key_after_prefix(prefix);
+    cleanup_json cJSON *answer =
+        fetch_range(&l, prefix, end, loads_first, loads_first ? NULL : "count", err);
+    return answer && load_objects(&l, answer, NULL, err) ? (int64_t)etcd_uint(answer, "count") : -1;
+}
+
+bool load_range(struct storage *storage, struct load *load, const char *from, const char *end,
+                struct error **err)
+{
+    struct loader l = {
+        .storage = storage, .load = load, .end = end, .lock = PTHREAD_MUTEX_INITIALIZER};
+    cleanup_json cJSON *first = fetch_range(&l, from, end, PAGE, NULL, err);
     if (!first)
         return false;
-    load->revision = etcd_header_revision(first);
     const cJSON *resume_at = json_bool(first, "more", false) ? last_kv(first) : NULL;
     bool ok = load_objects(&l, first, resume_at, err);
     if (ok && resume_at) {

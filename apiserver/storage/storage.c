@@ -12,6 +12,7 @@
 #include "apiserver/object/status.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/storage/cacher_internal.h"
+#include "apiserver/storage/deferred.h"
 #include "apiserver/storage/observer.h"
 #include "apiserver/storage/packed.h"
 #include "apiserver/storage/stored_value.h"
@@ -56,6 +57,7 @@ static void storage_free(struct storage *s)
     etcd_watch_free(s->watch);
     etcd_client_free(s->etcd);
     pthread_mutex_destroy(&s->mutex);
+    pthread_mutex_destroy(&s->load_mutex);
     pthread_mutex_destroy(&s->lease_mutex);
     for (size_t i = 0; i < WRITTEN_MAX; i++)
         stored_unref(s->written[i]);
@@ -81,6 +83,7 @@ struct storage *storage_start(const struct storage_options *o, struct error **er
                         ? (int)o->request_timeout_ms
                         : WRITE_TIMEOUT_MS;
     pthread_mutex_init(&s->mutex, NULL);
+    pthread_mutex_init(&s->load_mutex, NULL);
     pthread_mutex_init(&s->lease_mutex, NULL);
     pthread_mutex_init(&s->written_mutex, NULL);
     pthread_mutex_init(&s->custom_mutex, NULL);
@@ -160,10 +163,15 @@ static struct cache *need_cache(struct storage *s, const struct resource *r, str
     return c;
 }
 
+static struct stored *get_from_store(struct cache *c, const struct resource *r, const char *ns,
+                                     const char *name, struct error **err);
+
 struct stored *storage_get(struct storage *s, const struct resource *r, const char *ns,
                            const char *name, struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
+    if (cache_is_loading(c))
+        return get_from_store(c, r, ns, name, err);
     if (!c || !storage_catch_up(s, err) || !cache_readable(c, ns, name, err))
         return NULL;
     struct stored *o = cache_get(c, ns, name);
@@ -176,7 +184,7 @@ struct stored *storage_seen(struct storage *s, const struct resource *r, const c
                             const char *name, struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
-    struct stored *o = c ? cache_get(c, ns, name) : NULL;
+    struct stored *o = c && !c->loading ? cache_get(c, ns, name) : NULL;
     return o || !c ? o : storage_get(s, r, ns, name, err);
 }
 
@@ -184,7 +192,7 @@ bool storage_list_packed(struct storage *s, const struct resource *r, const char
                          struct stored ***items, size_t *count, uint64_t *revision, struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
-    if (!c || !storage_catch_up(s, err) || !cache_readable(c, ns, "", err))
+    if (!c || !cache_require_loaded(c, err) || !storage_catch_up(s, err) || !cache_readable(c, ns, "", err))
         return false;
     uint64_t at;
     struct tree_root *root = cache_snapshot(c, &at);
@@ -209,6 +217,14 @@ bool storage_list_packed(struct storage *s, const struct resource *r, const char
 bool storage_list(struct storage *s, const struct resource *r, const char *ns,
                   struct stored ***items, size_t *count, uint64_t *revision, struct error **err)
 {
+    if (cache_is_loading(storage_cache(s, r))) {
+        if (!storage_catch_up(s, err))
+            return false;
+        uint64_t at = storage_revision(s);
+        if (revision)
+            *revision = at;
+        return storage_range_at(s, r, ns, NULL, at, 0, items, count, &(int64_t){0}, err);
+    }
     if (!storage_list_packed(s, r, ns, items, count, revision, err))
         return false;
     for (size_t i = 0; i < *count; i++) {
@@ -557,7 +573,7 @@ static struct stored *newest(struct storage *s, struct cache *c, const struct re
                              const char *key, const char *ns, const char *name, bool *fresh,
                              struct error **err)
 {
-    struct stored *o = *fresh ? NULL : cache_get(c, ns, name);
+    struct stored *o = *fresh || c->loading ? NULL : cache_get(c, ns, name);
     if (o)
         return o;
     *fresh = true;
@@ -570,6 +586,13 @@ static struct stored *newest(struct storage *s, struct cache *c, const struct re
     }
     current_clear(&now);
     return o;
+}
+
+static struct stored *get_from_store(struct cache *c, const struct resource *r, const char *ns,
+                                     const char *name, struct error **err)
+{
+    cleanup_free char *key = object_key(c, ns, name);
+    return newest(c->storage, c, r, key, ns, name, &(bool){true}, err);
 }
 
 /* After COMMIT_MISMATCH: what is there now, or NULL with the error. */

@@ -70,7 +70,8 @@ struct stored *storage_delete(struct storage *s, const struct resource *r, const
  * and frees the array. ns NULL: all. */
 bool storage_list(struct storage *s, const struct resource *r, const char *ns,
                   struct stored ***items, size_t *count, uint64_t *revision, struct error **err);
-/* The same for a collection that may be large: the items may lack their text (packed.h). */
+/* The same for a collection that may be large: the items may lack their text (packed.h), and it
+ * fails with 429 while the cache is loading. */
 bool storage_list_packed(struct storage *s, const struct resource *r, const char *ns,
                          struct stored ***items, size_t *count, uint64_t *revision,
                          struct error **err);
@@ -87,7 +88,7 @@ struct storage_options {
 /* Starts the threads. All built-in resources (resource_all) are cached. The objects are there once
  * storage_wait_ready says so. */
 struct storage *storage_start(const struct storage_options *o, struct error **err);
-/* Waits for the first load of all objects, as long as the store cannot be reached; false when
+/* Waits for the first load (but see deferred.h), as long as the store cannot be reached; false when
  * timeout_ms (-1: none) is over. */
 bool storage_wait_ready(struct storage *s, int64_t timeout_ms);
 /* Does the store answer? Asks it (worker threads). */
@@ -95,9 +96,10 @@ bool storage_healthy(struct storage *s, struct error **err);
 void storage_stop(struct storage *s);
 
 /* The cache of a custom resource's objects, held until the caller releases it. If there is none
- * yet, blocks until its objects are there (a few seconds at most). One call at a time for a
- * resource. */
-struct cache *storage_add_cache(struct storage *s, const struct resource *r, struct error **err);
+ * yet, blocks until its objects are there, unless may_defer leaves them to a later call of
+ * storage_load_deferred(). One call at a time for a resource. */
+struct cache *storage_add_cache(struct storage *s, const struct resource *r, bool may_defer,
+                                struct error **err);
 void cache_release(struct cache *c); /* may be NULL */
 
 /* A key with a time to live, beside the objects (the addresses of living apiservers). Made or

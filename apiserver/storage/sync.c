@@ -1,4 +1,4 @@
-/* Following the store: one thread loads all objects at one revision and then applies every later
+/* Following the store: one thread loads the objects at one revision and then applies every later
  * change, in order; a few threads ask the store how far it is for those who read consistently; one
  * thread keeps the deadlines. */
 #include <errno.h>
@@ -315,14 +315,20 @@ static bool load(struct storage *s, struct error **err)
     for (size_t i = 0; i < l.caches.count; i++)
         tree_init(&l.trees[i]);
     unreadable_begin_load(s);
-    bool ok = load_all_objects(s, &l, err);
+    bool is_first = !s->ready; /* only this thread sets it */
+    bool ok = is_first ? load_essential_objects(s, &l, err)
+                       : load_range(s, &l, storage_prefix(), storage_prefix_end(), err);
     if (ok) {
         size_t objects = 0;
         for (size_t i = 0; i < l.caches.count; i++) {
+            if (is_first && l.caches.items[i]->is_deferred) {
+                tree_clear(&l.trees[i]);
+                continue;
+            }
             objects += tree_count(l.trees[i].root);
             cache_replace(l.caches.items[i], &l.trees[i], l.revision);
         }
-        log_info("Loaded all objects", "objects", log_int((long long)objects), "revision",
+        log_info("Loaded objects from the store", "objects", log_int((long long)objects), "revision",
                  log_int((long long)l.revision));
         unserved_report(&l.unserved);
         unreadable_end_load(s);
@@ -415,11 +421,13 @@ static void apply(struct storage *s, const struct change_seen *seen, struct buf 
     if (!object && decode(seen->value, value)) {
         cleanup_error struct error *err = NULL;
         if (!encryption_open(c->name, key->data, value, false, &err)) {
+            cache_miss_change(c);
             unreadable_note(c, key->data, value, err);
             return;
         }
         object = stored_value_read(c->resource, key->data, seen->revision, value, &err);
         if (!object) {
+            cache_miss_change(c);
             unreadable_note(c, key->data, NULL, err);
             cache_end_watches(c, seen->revision);
         }
@@ -476,7 +484,9 @@ static void *run_sync(void *arg)
     while (!atomic_load(&s->stopping)) {
         cleanup_error struct error *err = NULL;
         if (!loaded || atomic_exchange(&s->reload, false)) {
+            pthread_mutex_lock(&s->load_mutex);
             loaded = load(s, &err);
+            pthread_mutex_unlock(&s->load_mutex);
             if (!loaded) {
                 if (failures++ % 50 == 0)
                     log_warn("The store cannot be read yet", "err", error_message(err));
@@ -535,6 +545,8 @@ void sync_stop(struct storage *s)
     etcd_watch_break(s->watch);
     pthread_join(s->sync_thread, NULL);
     pthread_join(s->timer_thread, NULL);
+    if (s->has_load_thread)
+        pthread_join(s->load_thread, NULL);
     for (int i = 0; i < READERS; i++)
         pthread_join(s->readers[i], NULL);
     refuse(s->waiting);

@@ -60,6 +60,18 @@ void unreadable_forget(struct storage *s, const char *key)
     pthread_mutex_unlock(&s->unreadable_mutex);
 }
 
+void unreadable_forget_cache(const struct cache *c)
+{
+    struct storage *s = c->storage;
+    pthread_mutex_lock(&s->unreadable_mutex);
+    STRMAP_EACH (entry, &s->unreadable) {
+        if (cache_has_key(c, entry->key))
+            free_unreadable(strmap_remove(&s->unreadable, entry->key));
+    }
+    s->any_unreadable = s->unreadable.count > 0;
+    pthread_mutex_unlock(&s->unreadable_mutex);
+}
+
 void unreadable_begin_load(struct storage *s)
 {
     pthread_mutex_lock(&s->unreadable_mutex);

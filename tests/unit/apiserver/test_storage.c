@@ -570,7 +570,7 @@ START_TEST(test_caches_come_and_go)
         int before = atomic_load(&things_made);
         cleanup_error struct error *err = NULL;
         cache_release(last);
-        last = storage_add_cache(storage, &things, &err);
+        last = storage_add_cache(storage, &things, false, &err);
         ck_assert_msg(last != NULL, "%s", error_message(err));
         /* It may be the former cache, still held by the thread that follows the store: a reader
          * waits for that thread, as this read does. */

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """copy_namespace.py STORE_URL PKI_DIRECTORY NODES FIRST LAST
 
-Copies the workloads and running pods of the namespace team-001 to team-FIRST ... team-LAST, directly in the store. Each copy
+Copies the workloads, running pods and Events of the namespace team-001 to team-FIRST ... team-LAST, directly in the store. Each copy
 gets its own uids, nodes, pod addresses and dates. Replacements keep their length, so protobuf values stay valid too.
 """
 import base64
@@ -13,7 +13,7 @@ import ssl
 import sys
 from urllib.parse import urlsplit
 
-RESOURCES = ("deployments", "replicasets", "pods")
+RESOURCES = ("deployments", "replicasets", "pods", "events")
 VARYING = re.compile(rb"(team-001|[0-9a-f]{8}-[0-9a-f]{4}-|node-\d+|(?<![\d.])10\.[12]\d\d\.(?=\d)|\d{4}-\d\d-\d\dT)")
 BATCH = 100
 
