@@ -9,7 +9,6 @@
 #include "apiserver/request/query.h"
 #include "apiserver/server/faulty_request.h"
 #include "apiserver/server/flow_route.h"
-#include "apiserver/storage/deferred.h"
 #include "apiserver/tracing/denials.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
@@ -57,21 +56,6 @@ void request_seated(struct api_request *req, bool seated)
     authorize(q, 0);
 }
 
-static size_t count_objects(struct cache *cache, const char *ns)
-{
-    cleanup_buf struct buf prefix = {0};
-    uint64_t revision;
-    struct tree_root *root = cache_snapshot(cache, &revision);
-    struct tree_cursor first, end;
-    cache_prefix(cache, ns, &prefix);
-    tree_seek(&first, root, prefix.data, false);
-    prefix.data[prefix.len - 1]++;
-    tree_seek(&end, root, prefix.data, false);
-    size_t count = tree_distance(&first, &end);
-    tree_root_unref(root);
-    return count;
-}
-
 /* A list weighs by the objects that it looks at; all else takes one seat. */
 static int estimate_seats(const struct api_request *req)
 {
@@ -82,8 +66,7 @@ static int estimate_seats(const struct api_request *req)
     if (!r)
         return 1;
     struct cache *cache = storage_cache(req->storage, r);
-    int64_t count = cache && !cache_is_loading(cache) ? (int64_t)count_objects(cache, i->ns) : 0,
-            limit = 0;
+    int64_t count = cache ? cache_count(cache, i->ns) : 0, limit = 0;
     resource_release(r);
     const char *revision = httpd_query(req->http, "resourceVersion");
     bool paged = !revision || strcmp(revision, "0") != 0;

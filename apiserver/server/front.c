@@ -15,6 +15,7 @@
 #include "apiserver/server/flow_route.h"
 #include "apiserver/server/nat_route.h"
 #include "apiserver/server/server.h"
+#include "apiserver/storage/deferred.h"
 #include "apiserver/tracing/writes.h"
 #include "apiserver/write/write.h"
 #include "common/json/json_limits.h"
@@ -255,6 +256,31 @@ static bool check_route(struct api_request *req, enum resource_verb verb, struct
     return true;
 }
 
+static void dispatch(struct server_request *q, enum resource_verb verb)
+{
+    const struct api_request *req = &q->pub;
+    bool plain_read = !req->subresource || !req->subresource->handle;
+    if (req->resource->read && !*req->info.subresource)
+        request_to_worker(q, run_handler);
+    else if (verb == VERB_GET && plain_read)
+        serve_get(q);
+    else if (verb == VERB_LIST)
+        serve_list(q);
+    else if (verb == VERB_WATCH)
+        serve_watch(q);
+    else
+        request_to_worker(q, run_handler);
+}
+
+static void load_and_dispatch(struct server_request *q)
+{
+    cleanup_error struct error *err = NULL;
+    if (cache_load_on_demand(storage_cache(q->pub.storage, q->pub.resource), &err))
+        dispatch(q, request_verb(q->pub.info.verb));
+    else
+        reply_error_done(q, err);
+}
+
 static void serve_resource(struct server_request *q)
 {
     struct api_request *req = &q->pub;
@@ -285,17 +311,11 @@ static void serve_resource(struct server_request *q)
             return;
         }
     }
-    bool plain_read = !req->subresource || !req->subresource->handle;
-    if (req->resource->read && !*req->info.subresource)
-        request_to_worker(q, run_handler);
-    else if (verb == VERB_GET && plain_read)
-        serve_get(q);
-    else if (verb == VERB_LIST)
-        serve_list(q);
-    else if (verb == VERB_WATCH)
-        serve_watch(q);
+    if ((verb & (VERB_LIST | VERB_WATCH | VERB_DELETECOLLECTION)) &&
+        cache_awaits_demand(storage_cache(req->storage, req->resource)))
+        request_to_long_worker(q, load_and_dispatch);
     else
-        request_to_worker(q, run_handler);
+        dispatch(q, verb);
 }
 
 static bool wants_pretty(const struct httpd_request *http)

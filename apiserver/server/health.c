@@ -249,14 +249,11 @@ static void reply_metrics(struct server_request *q)
     for (size_t i = 0; i < all->count; i++) {
         const struct resource *r = all->items[i];
         struct cache *c = r->stored_as ? NULL : storage_cache(q->pub.storage, r);
-        if (!c || cache_is_loading(c))
+        if (!c)
             continue;
-        uint64_t at;
-        struct tree_root *root = cache_snapshot(c, &at);
         cleanup_buf struct buf name = {0};
         api_resource_text(r, &name);
-        metric_set(objects, name.data, (double)tree_count(root));
-        tree_root_unref(root);
+        metric_set(objects, name.data, (double)cache_count(c, NULL));
         cleanup_free char *labels = mem_printf("WATCH\x1f%s", r->plural);
         metric_set(watchers, labels, (double)cache_watcher_count(c));
     }

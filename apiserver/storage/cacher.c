@@ -177,6 +177,7 @@ struct cache *cache_new(struct storage *s, const struct resource *r)
     tree_init(&c->tree);
     cache_index_init(&c->index, r);
     c->packer = packer_new(r);
+    c->is_on_demand = r->ttl_seconds > 0;
     return c;
 }
 
@@ -298,7 +299,7 @@ void cache_apply(struct cache *c, const char *key, struct stored *object, uint64
 
 struct stored *cache_get_packed(struct cache *c, const char *ns, const char *name)
 {
-    assert(!c->loading);
+    assert(!c->loading || c->is_on_demand); /* an update only tries the cache first */
     cleanup_buf struct buf key = {0};
     cache_prefix(c, ns, &key);
     buf_adds(&key, name);
@@ -355,6 +356,20 @@ struct tree_root *cache_snapshot_of(struct cache *c, const struct cache_selectio
     *revision = shown_revision(c);
     pthread_mutex_unlock(&c->tree_mutex);
     return found.root;
+}
+
+int64_t cache_count(struct cache *c, const char *ns)
+{
+    cleanup_buf struct buf prefix = {0};
+    struct tree_cursor first, end;
+    cache_prefix(c, ns, &prefix);
+    pthread_mutex_lock(&c->tree_mutex);
+    tree_seek(&first, c->tree.root, prefix.data, false);
+    prefix.data[prefix.len - 1]++;
+    tree_seek(&end, c->tree.root, prefix.data, false);
+    int64_t count = c->loading ? -1 : (int64_t)tree_distance(&first, &end);
+    pthread_mutex_unlock(&c->tree_mutex);
+    return count;
 }
 
 void cache_walk_start(struct cache_walk *walk, struct cache *c)
@@ -426,6 +441,7 @@ void cache_tidy(struct cache *c)
     int64_t now = time_monotonic_ms();
     struct tree_root *drop[REMEMBER_MAX];
     size_t drops = 0;
+    cache_unload_if_idle(c);
     packer_tidy(c->packer);
     pthread_mutex_lock(&c->watchers_mutex);
     trim(&c->ring, now);

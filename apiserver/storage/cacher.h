@@ -81,6 +81,8 @@ struct tree_root *cache_snapshot(struct cache *c, uint64_t *revision);
 /* The same, but possibly without objects outside the selection. */
 struct tree_root *cache_snapshot_of(struct cache *c, const struct cache_selection *selection,
                                     uint64_t *revision);
+/* ns NULL: all. -1 if the cache is not loaded (deferred.h). */
+int64_t cache_count(struct cache *c, const char *ns);
 /* Goes through all objects of this moment, in the order of their keys; they are borrowed. */
 struct cache_walk {
     struct tree_root *root;

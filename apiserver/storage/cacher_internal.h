@@ -47,13 +47,15 @@ struct cache {
     struct tree tree;
     uint64_t revision; /* of the last change of this resource */
     struct remembered remembered[REMEMBER_MAX];
+    unsigned idle_rounds;
+    bool is_on_demand; /* constant */
     bool custom;
     /* Only then (added.c); guarded by storage->custom_mutex. */
     int holders;
     struct cache *next;
     /* Guarded by loading_mutex, which is taken before the others (late_load.c). */
     pthread_mutex_t loading_mutex;
-    atomic_bool loading; /* never set again once a request can reach the cache */
+    atomic_bool loading; /* also while it waits to be loaded */
     bool is_queuing;     /* no change is missing from `waiting` */
     uint64_t loaded;     /* what the load has shown: later changes are applied */
     struct change_waiting *waiting, **waiting_end;
@@ -102,7 +104,8 @@ struct storage {
     int timeout_ms; /* of a request's question to the store */
 
     pthread_mutex_t load_mutex; /* keeps a background load and a load of everything apart */
-    atomic_bool defers_loads, deferred_load_fails;
+    atomic_bool defers_loads; /* from the start on a large store until the background thread ends */
+    atomic_bool deferred_load_fails;
     bool has_load_thread;
     pthread_t load_thread;
 
@@ -154,6 +157,11 @@ char *key_after_prefix(const char *prefix);
 bool load_essential_objects(struct storage *storage, struct load *load, struct error **err);
 /* Loads a new cache of a custom resource, or defers that. */
 bool load_custom_objects(struct cache *cache, bool may_defer, struct error **err);
+
+/* --- on_demand.c --- */
+void cache_note_use(struct cache *cache);
+/* To be called every ten seconds. */
+void cache_unload_if_idle(struct cache *cache);
 
 /* --- late_load.c --- */
 /* One attempt to fill a cache that is loading. */

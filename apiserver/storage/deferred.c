@@ -29,8 +29,7 @@ static const char *const deferrable[] = {"pods",
                                          "jobs",
                                          "cronjobs",
                                          "persistentvolumeclaims",
-                                         CUSTOM,
-                                         "events"};
+                                         CUSTOM};
 
 static size_t rank_of(const struct cache *cache)
 {
@@ -45,7 +44,8 @@ static size_t rank_of(const struct cache *cache)
 
 static bool defer_if_large(struct cache *cache, struct load *load, struct error **err)
 {
-    bool may_defer = cache->storage->defers_loads && rank_of(cache) < ARRAY_LEN(deferrable);
+    bool may_defer = cache->storage->defers_loads &&
+                     (cache->is_on_demand || rank_of(cache) < ARRAY_LEN(deferrable));
     int64_t count =
         may_defer ? load_count(cache->storage, load, cache->prefix, !cache->custom, err) : 0;
     cache->is_deferred = count >= LARGE_RESOURCE;
@@ -72,7 +72,8 @@ bool load_essential_objects(struct storage *storage, struct load *load, struct e
         if (!cache->is_deferred)
             continue;
         cache->loading = true;
-        cache_begin_queue(cache);
+        if (!cache->is_on_demand)
+            cache_begin_queue(cache);
         cache->first_revision = load->revision;
         if (!load_range(storage, load, from, cache->prefix, err))
             return false;
@@ -124,7 +125,8 @@ static bool load_remaining(struct storage *s, bool warns)
     for (size_t i = 0; i < all.count && !s->stopping; i++) {
         struct cache *cache = all.items[i];
         cleanup_error struct error *err = NULL;
-        if (!cache->is_deferred || !cache->loading || load_cache(cache, &err))
+        if (!cache->is_deferred || cache->is_on_demand || !cache->loading ||
+            load_cache(cache, &err))
             continue;
         ok = false;
         s->deferred_load_fails = true;
@@ -141,6 +143,7 @@ static void *run_loader(void *storage)
     for (int round = 0; !load_remaining(s, round % RETRIES_PER_WARNING == 0); round++)
         time_sleep_ms(RETRY_MS);
     s->deferred_load_fails = false;
+    s->defers_loads = false;
     return NULL;
 }
 
@@ -161,12 +164,14 @@ bool storage_load_is_failing(const struct storage *storage)
     return storage->deferred_load_fails;
 }
 
-bool cache_is_loading(const struct cache *cache)
+bool cache_is_loading(struct cache *cache)
 {
+    if (cache && cache->is_on_demand)
+        cache_note_use(cache);
     return cache && cache->loading;
 }
 
-bool cache_require_loaded(const struct cache *cache, struct error **err)
+bool cache_require_loaded(struct cache *cache, struct error **err)
 {
     if (!cache_is_loading(cache))
         return true;
@@ -176,7 +181,7 @@ bool cache_require_loaded(const struct cache *cache, struct error **err)
     return false;
 }
 
-bool cache_wait_loaded(const struct cache *cache, struct error **err)
+bool cache_wait_loaded(struct cache *cache, struct error **err)
 {
     if (!cache_is_loading(cache))
         return true;

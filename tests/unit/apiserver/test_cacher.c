@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "apiserver/storage/cacher_internal.h"
+#include "apiserver/storage/deferred.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "tests/unit/apiserver/kinds.h"
@@ -288,6 +289,40 @@ static struct recorder recorder(uint64_t since)
 {
     return (struct recorder){.base = {.since = since, .deliver = on_event, .reset = on_reset}};
 }
+
+static int64_t count_after_rounds(int rounds)
+{
+    while (rounds--)
+        cache_tidy(cache);
+    return cache_count(cache, NULL);
+}
+
+START_TEST(test_only_a_large_and_unused_cache_of_events_is_unloaded)
+{
+    enum { LARGE = 15000 };
+    cache->is_on_demand = true;
+    for (unsigned n = 1; n < LARGE; n++) {
+        cleanup_free char *name = mem_printf("e%u", n);
+        put(name, 10 + n);
+    }
+    ck_assert_int_eq(count_after_rounds(100), LARGE - 1);
+    put("last", 10 + LARGE);
+    cache->is_on_demand = false;
+    ck_assert_int_eq(count_after_rounds(100), LARGE);
+    cache->is_on_demand = true;
+    struct recorder r = recorder(10 + LARGE);
+    ck_assert(cache_watch(cache, &r.base, NULL));
+    ck_assert_int_eq(count_after_rounds(100), LARGE);
+    cache_unwatch(cache, &r.base);
+    ck_assert_int_eq(count_after_rounds(20), LARGE);
+    ck_assert(!cache_is_loading(cache));
+    ck_assert_int_eq(count_after_rounds(30), LARGE);
+    ck_assert_int_eq(count_after_rounds(1), -1);
+    ck_assert(cache_awaits_demand(cache));
+    cache_change(cache, "/registry/pods/a/x", make("/registry/pods/a/x", 20000), 20000);
+    ck_assert(!cache->waiting && !tree_count(cache->tree.root) && !cache->ring.count);
+}
+END_TEST
 
 START_TEST(test_events)
 {
@@ -581,6 +616,7 @@ int main(void)
     tcase_set_timeout(t, 60);
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, test_events);
+    tcase_add_test(t, test_only_a_large_and_unused_cache_of_events_is_unloaded);
     tcase_add_test(t, test_an_object_that_leaves_a_selector_is_shown_as_it_was);
     tcase_add_test(t, test_too_old);
     tcase_add_test(t, test_the_past_is_bounded_by_bytes);

@@ -121,7 +121,7 @@ def check_reads():
     check_equal("so is deleting a collection", 429, ask("DELETE", f"{CORE}/pods").status)
     check_equal("a small resource is listed", 1, len(ask("GET", "/api/v1/serviceaccounts").body["items"]))
     metrics = ask("GET", "/metrics").body["message"]
-    check("metrics do not claim that there are no pods", 'objects{resource="nodes"}' in metrics and 'objects{resource="pods"}' not in metrics)
+    check("metrics do not claim that there are no pods", 'objects{resource="pods"} -1' in metrics)
 
 
 def check_decisions():
@@ -150,7 +150,10 @@ def check_hand_over():
     ]
     check_equal("writes work", [201, 200, 409, 200], [write.status for write in writes])
     gate.open.set()
-    check_becomes("the last cache is loaded", 200, lambda: status("/api/v1/events?limit=1"))
+    check_becomes("the last cache is loaded", 200, lambda: status(WIDGETS))
+    check("Events are not", 'objects{resource="events"} -1' in ask("GET", "/metrics").body["message"])
+    first.must("DELETE", f"{CORE}/events/copy-3")
+    check_becomes("until they are listed", True, lambda: list_is_exact("events"))
     watch = open_response(f"{CORE}/pods?watch=1&resourceVersion={since}")
     check_equal("a watch continues a list from the store", ["ADDED", "MODIFIED"], [json.loads(watch.readline())["type"] for _ in range(2)])
     for path in (f"{CORE}/pods", WIDGETS):
@@ -174,7 +177,7 @@ def check_disturbed_loads(server):
     server.restart()
     gate.open.set()
     check_becomes("a cache that cannot be loaded makes the server not ready", 500, lambda: status("/readyz/informer-sync"))
-    check_becomes("and holds up no other", 200, lambda: status("/api/v1/events?limit=1"))
+    check_becomes("and holds up no other", 200, lambda: status(WIDGETS))
     put([(key, good)])
     check_becomes("it is retried", [200, 200], lambda: [status("/readyz"), status("/api/v1/pods?limit=1")])
     server.restart()
