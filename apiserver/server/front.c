@@ -213,6 +213,17 @@ static void run_aggregator(struct server_request *q)
     request_done(q);
 }
 
+static void run_openapi(struct server_request *q)
+{
+    if (openapi_serve(&q->pub)) {
+        request_done(q);
+        return;
+    }
+    cleanup_error struct error *err = NULL;
+    api_error_unknown_path(&err);
+    reply_error_done(q, err);
+}
+
 /* Is there such a path at all, and does it take this verb? */
 static bool check_route(struct api_request *req, enum resource_verb verb, struct error **err)
 {
@@ -396,7 +407,11 @@ void request_route(struct server_request *q)
     }
     if (health_serve(q) || nat_route_serve(q))
         return;
-    if (discovery_serve(req) || openapi_serve(req) || token_issuer_serve(req)) {
+    if (text_after(req->info.path, "/openapi/")) {
+        request_to_pool(q, q->server->documenting, run_openapi);
+        return;
+    }
+    if (discovery_serve(req) || token_issuer_serve(req)) {
         request_done(q);
         return;
     }
@@ -434,6 +449,7 @@ bool server_start(struct api_server *s, const struct api_server_options *o, stru
     s->workers = workers_start(o->worker_threads);
     s->authenticating = workers_start(o->io_threads);
     s->authorizing = workers_start(o->io_threads);
+    s->documenting = workers_start(o->io_threads);
     outbound_on_wait(workers_leave, workers_return);
     s->request_timeout_ms = o->request_timeout_ms;
     if (!start_limits(s, o, err))
@@ -471,6 +487,7 @@ void server_stop(struct api_server *s)
     httpd_stop(s->httpd);
     workers_stop(s->authenticating);
     workers_stop(s->authorizing);
+    workers_stop(s->documenting);
     workers_stop(s->workers);
     flow_route_stop();
 }

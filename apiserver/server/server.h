@@ -32,7 +32,8 @@ struct api_server {
     struct httpd *httpd;
     struct workers *workers;
     struct workers *authenticating,
-        *authorizing; /* for requests that must ask a webhook or issuer */
+        *authorizing;            /* for requests that must ask a webhook or issuer */
+    struct workers *documenting; /* for OpenAPI documents, which take long to write */
     bool flow_control;
     struct watches *watches;
     atomic_bool started;                          /* start-up hooks are through */
