@@ -45,6 +45,7 @@
 #include "common/program/features.h"
 #include "common/program/validate_only.h"
 #include "common/program/zpages.h"
+#include "common/testing/variables.h"
 #include "common/tls/tls_policy.h"
 #include "common/json/json_arena.h"
 #include "common/confine/confine.h"
@@ -54,7 +55,7 @@ enum { INFLIGHT_MAX = 1000000000 }; /* seats times shares must fit 64 bits */
 struct options {
     char *etcd_servers, *etcd_prefix, *etcd_ca, *etcd_cert, *etcd_key;
     char *encryption_config;
-    bool encryption_reload, disable_http2, validate_store, print_encryption;
+    bool loads_all_first, encryption_reload, disable_http2, validate_store, print_encryption;
     char *bind_address, *tls_cert, *tls_key, *cert_dir, *endpoint_reconciler;
     int64_t event_ttl_ms, not_ready_seconds, unreachable_seconds;
     int64_t compaction_ms, request_timeout_ms, max_requests, max_mutating, client_memory_mib;
@@ -133,7 +134,8 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         .etcd_prefix = mem_strdup("/registry"),
         .bind_address = mem_strdup("0.0.0.0"),
         .endpoint_reconciler = mem_strdup("lease"),
-        .event_ttl_ms = 3600000,
+        .loads_all_first = test_plane() != TEST_PLANE_NONE,
+.event_ttl_ms = 3600000,
         .not_ready_seconds = 300,
         .unreachable_seconds = 300,
         .compaction_ms = 300000,
@@ -165,6 +167,8 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {"etcd-keyfile", FLAG_STRING, &o->etcd_key, "Private key file for --etcd-certfile"},
         {"etcd-compaction-interval", FLAG_DURATION_MS, &o->compaction_ms,
          "How often to compact old revisions in the store; 0 disables compaction"},
+        {"wait-for-watch-caches", FLAG_BOOL, &o->loads_all_first,
+         "Read all objects before opening the port, even if the store is large"},
         {"encryption-provider-config", FLAG_STRING, &o->encryption_config,
          "EncryptionConfiguration file: which resources to encrypt at rest, and with which keys"},
         {"encryption-provider-config-automatic-reload", FLAG_BOOL, &o->encryption_reload,
@@ -382,6 +386,7 @@ static bool run_apiserver(struct options *o, struct error **err)
                                       .cert_file = o->etcd_cert,
                                       .key_file = o->etcd_key,
                                       .compaction_interval_ms = o->compaction_ms,
+.loads_all_first = o->loads_all_first,
                                       .event_ttl_seconds = o->event_ttl_ms / 1000,
                                       .request_timeout_ms = o->request_timeout_ms};
     if (o->encryption_config && !encryption_start(o->encryption_config, o->encryption_reload, err))

@@ -106,7 +106,7 @@ struct storage {
     pthread_mutex_t load_mutex; /* keeps a background load and a load of everything apart */
     atomic_bool defers_loads; /* from the start on a large store until the background thread ends */
     atomic_bool deferred_load_fails;
-    bool has_load_thread;
+    bool loads_all_first, has_load_thread;
     pthread_t load_thread;
 
     pthread_mutex_t mutex;  /* all below */

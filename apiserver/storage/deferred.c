@@ -59,7 +59,8 @@ static int compare_prefixes(const void *a, const void *b)
 
 bool load_essential_objects(struct storage *storage, struct load *load, struct error **err)
 {
-    int64_t total = load_count(storage, load, storage_prefix(), false, err);
+    int64_t total =
+        storage->loads_all_first ? 0 : load_count(storage, load, storage_prefix(), false, err);
     if (total < 0)
         return false;
     storage->defers_loads = total >= LARGE_STORE;

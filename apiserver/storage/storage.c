@@ -79,6 +79,7 @@ struct storage *storage_start(const struct storage_options *o, struct error **er
     s->watch = etcd_watch_new(etcd);
     s->compaction_interval_ms = o->compaction_interval_ms;
     s->event_ttl_seconds = o->event_ttl_seconds;
+    s->loads_all_first = o->loads_all_first;
     s->timeout_ms = o->request_timeout_ms > 0 && o->request_timeout_ms < WRITE_TIMEOUT_MS
                         ? (int)o->request_timeout_ms
                         : WRITE_TIMEOUT_MS;

@@ -81,6 +81,7 @@ struct storage_options {
     const char *servers;                        /* --etcd-servers */
     const char *ca_file, *cert_file, *key_file; /* or NULL */
     int64_t compaction_interval_ms;             /* 0: never; Kubernetes: 5 minutes */
+    bool loads_all_first;                       /* defer no cache */
     int64_t event_ttl_seconds;  /* for resources that expire; 0: as their descriptors say */
     int64_t request_timeout_ms; /* how long a request may wait for the store; 0: 15 s, which is the
                                    most */

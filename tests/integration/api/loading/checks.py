@@ -30,14 +30,14 @@ gate = StoreGate(f"{WORK}/gate", int(STORE_PORT), PKI, "/registry/pods/")  # pod
 class Server:
     process = None
 
-    def restart(self, through_gate=True):
+    def restart(self, *flags, through_gate=True):
         self.kill()
         gate.open.clear()
         command = Path(WORK, "command").read_text().splitlines()
         if through_gate:
             command[1] = f"--etcd-servers=unix://{WORK}/gate"
         with open(f"{WORK}/apiserver1.log", "a") as log:
-            self.process = subprocess.Popen(command, stderr=log)
+            self.process = subprocess.Popen([*command, *flags], stderr=log)
         return eventually(lambda: status("/readyz") == 200)
 
     def kill(self):
@@ -227,4 +227,6 @@ check_decisions()
 check_hand_over()
 check_disturbed_loads(second)
 check_restarts_under_load(second)
+second.restart("--wait-for-watch-caches")
+check_equal("with --wait-for-watch-caches, a ready server lists", 200, status("/api/v1/pods?limit=1"))
 finish()
