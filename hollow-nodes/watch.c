@@ -119,7 +119,9 @@ static void close_watch(struct node *node)
     pthread_mutex_unlock(&cut_lock);
     buf_free(&node->line);
     atomic_fetch_sub(&open_count, 1);
-    if (atomic_exchange(&node->must_list, false))
+    /* A restarted apiserver cannot resume a watch. Trying would cost a second TLS handshake, which
+     * a kubelet with its one HTTP/2 connection does not make. */
+    if (atomic_exchange(&node->must_list, false) || !node->watch_ended)
         set_version(node, "");
     add_job(CONNECT, node, NULL);
 }
