@@ -7,14 +7,14 @@
 #include <string.h>
 #include "apiserver/object/resource.h"
 #include "apiserver/storage/cache_index.h"
-#include "apiserver/storage/etcd_client.h"
+#include "apiserver/storage/etcd_range.h"
 #include "apiserver/storage/prefix.h"
 #include "common/base/strmap.h"
 
 /* --- storage.c --- */
 /* The object of a kv in the store's answer. False when it cannot be decrypted or decoded; but a
  * key's newest value that cannot be decoded is noted as unreadable, and *object stays NULL. */
-bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv, bool is_newest,
+bool storage_read_kv(const struct cache *c, const struct etcd_kv *kv, bool is_newest,
                      struct stored **object, struct error **err);
 /* 503. Why is for the log: clients need not know where the store is. */
 void storage_unavailable(struct error **err, const struct error *why);

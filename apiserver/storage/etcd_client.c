@@ -23,6 +23,7 @@
 #define IDLE_MAX           32 /* as many as there are workers to ask */
 #define IDLE_MS            10000
 #define JSON_HEADER        "Content-Type: application/json\r\n"
+#define PROTOBUF           "application/x-protobuf"
 
 static struct etcd_server new_server(const char *url, bool secure)
 {
@@ -97,17 +98,17 @@ static uint64_t succeeded_at(const char *answer)
 }
 
 /* One try with one server. ETCD_FAILED with *elsewhere set: not done, another server may do it.
- * revision: NULL unless it is a transaction. */
+ * revision: NULL unless it is a transaction. protobuf: NULL unless that form is accepted. */
 static enum etcd_outcome try_once(struct etcd_client *c, unsigned server, const char *path,
                                   const char *body, bool again, int timeout_ms, uint64_t *revision,
-                                  cJSON **answer, bool *elsewhere, struct error **err)
+                                  struct buf *protobuf, cJSON **answer, bool *elsewhere, struct error **err)
 {
     const struct etcd_server *to = &c->servers[server];
     cleanup_free char *url = mem_printf("%s%s", to->url, path);
     struct http_request q = {.method = "POST",
                              .url = url,
                              .unix_socket = to->socket,
-                             .headers = JSON_HEADER,
+                             .headers = protobuf ? JSON_HEADER "Accept: " PROTOBUF "\r\n" : JSON_HEADER,
                              .body = body,
                              .body_len = strlen(body),
                              .connect_timeout_ms = CONNECT_TIMEOUT_MS,
@@ -122,6 +123,12 @@ static enum etcd_outcome try_once(struct etcd_client *c, unsigned server, const 
     }
     if (revision && r.status == 200 && (*revision = succeeded_at(buf_str(&r.body))))
         return ETCD_DONE;
+    const char *type = protobuf && r.status == 200 ? http_header(&r, "Content-Type") : NULL;
+    if (type && !strcmp(type, PROTOBUF)) {
+        *protobuf = r.body;
+        r.body = (struct buf){0};
+        return ETCD_DONE;
+    }
     cleanup_json cJSON *json = json_parse(buf_str(&r.body), r.body.len, &why);
     if (r.status == 200 && json) {
         *answer = json;
@@ -140,7 +147,8 @@ static enum etcd_outcome try_once(struct etcd_client *c, unsigned server, const 
 
 static enum etcd_outcome call_with_failover(struct etcd_client *c, const char *path,
                                             const char *body, bool again, int timeout_ms,
-                                            uint64_t *revision, cJSON **answer, struct error **err)
+                                            uint64_t *revision, struct buf *protobuf, cJSON **answer,
+                                            struct error **err)
 {
     int64_t deadline = time_monotonic_ms() + timeout_ms;
     enum etcd_outcome outcome;
@@ -151,7 +159,7 @@ static enum etcd_outcome call_with_failover(struct etcd_client *c, const char *p
         int most = timeout_ms >= 60000 ? LONG_TRY_MS : TRY_TIMEOUT_MS;
         int limit = left < 200 ? 200 : left < most ? (int)left : most;
         bool elsewhere;
-        outcome = try_once(c, server, path, body, again, limit, revision, answer, &elsewhere, &why);
+        outcome = try_once(c, server, path, body, again, limit, revision, protobuf, answer, &elsewhere, &why);
         if (outcome == ETCD_DONE)
             break;
         if (elsewhere)
@@ -174,13 +182,19 @@ static enum etcd_outcome call_with_failover(struct etcd_client *c, const char *p
 enum etcd_outcome etcd_call(struct etcd_client *c, const char *path, const char *body, bool again,
                             int timeout_ms, cJSON **answer, struct error **err)
 {
-    return call_with_failover(c, path, body, again, timeout_ms, NULL, answer, err);
+    return call_with_failover(c, path, body, again, timeout_ms, NULL, NULL, answer, err);
+}
+
+enum etcd_outcome etcd_call_range(struct etcd_client *c, const char *body, int timeout_ms,
+                                  struct buf *protobuf, cJSON **answer, struct error **err)
+{
+    return call_with_failover(c, "/v3/kv/range", body, true, timeout_ms, NULL, protobuf, answer, err);
 }
 
 enum etcd_outcome etcd_txn(struct etcd_client *c, const char *body, int timeout_ms,
                            uint64_t *revision, cJSON **answer, struct error **err)
 {
-    return call_with_failover(c, "/v3/kv/txn", body, false, timeout_ms, revision, answer, err);
+    return call_with_failover(c, "/v3/kv/txn", body, false, timeout_ms, revision, NULL, answer, err);
 }
 
 /* Who the server is and whom it follows; false when it does not say. */
@@ -189,7 +203,7 @@ static bool ask_status(struct etcd_client *c, unsigned server, uint64_t *member,
     cleanup_json cJSON *answer = NULL;
     bool elsewhere;
     bool ok = try_once(c, server, "/v3/maintenance/status", "{}", true, STATUS_TIMEOUT_MS, NULL,
-                       &answer, &elsewhere, NULL) == ETCD_DONE;
+                       NULL, &answer, &elsewhere, NULL) == ETCD_DONE;
     *member = ok ? etcd_uint(json_get(answer, "header"), "member_id") : 0;
     *leader = ok ? etcd_uint(answer, "leader") : 0;
     return ok && *member && *leader;

@@ -26,6 +26,9 @@ enum etcd_outcome {
  * for again until timeout_ms. On ETCD_DONE *answer is the caller's. */
 enum etcd_outcome etcd_call(struct etcd_client *c, const char *path, const char *body, bool again,
                             int timeout_ms, cJSON **answer, struct error **err);
+/* A range request. Its answer is in *answer, or else in *protobuf (etcd_range.h). */
+enum etcd_outcome etcd_call_range(struct etcd_client *c, const char *body, int timeout_ms,
+                                  struct buf *protobuf, cJSON **answer, struct error **err);
 /* A transaction, once. When it succeeded, *revision is told, and there is no *answer unless it is
  * to be parsed for that. */
 enum etcd_outcome etcd_txn(struct etcd_client *c, const char *body, int timeout_ms,

@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include "apiserver/storage/cacher_internal.h"
 #include "apiserver/storage/packed.h"
-#include "common/json/json.h"
 #include "common/json/json_arena.h"
 #include "common/base/mem.h"
 
@@ -26,8 +25,8 @@ struct loader {
 };
 
 /* limit 0: none. only: "keys", "count" or NULL. */
-static cJSON *fetch_range(struct loader *l, const char *from, const char *end, int limit,
-                          const char *only, struct error **err)
+static bool fetch_range(struct loader *l, const char *from, const char *end, int limit,
+                        const char *only, struct etcd_range *range, struct error **err)
 {
     cleanup_buf struct buf body = {0};
     buf_addc(&body, '{');
@@ -37,19 +36,11 @@ static cJSON *fetch_range(struct loader *l, const char *from, const char *end, i
     if (only)
         buf_printf(&body, ",\"%s_only\":true", only);
     buf_printf(&body, ",\"limit\":\"%d\",\"revision\":\"%" PRIu64 "\"}", limit, l->load->revision);
-    cJSON *answer = NULL;
-    enum etcd_outcome outcome =
-        etcd_call(l->storage->etcd, "/v3/kv/range", body.data, true, TIMEOUT_MS, &answer, err);
-    if (outcome == ETCD_DONE && !l->load->revision)
-        l->load->revision = etcd_header_revision(answer);
-    return answer;
-}
-
-static char *key_of(const cJSON *kv)
-{
-    struct buf key = {0};
-    etcd_bytes(kv, "key", &key);
-    return buf_take(&key);
+    if (!etcd_range_read(l->storage->etcd, body.data, TIMEOUT_MS, range, err))
+        return false;
+    if (!l->load->revision)
+        l->load->revision = range->revision;
+    return true;
 }
 
 /* The number of caches if there is none. */
@@ -61,20 +52,19 @@ static size_t find_cache(const struct load *load, const char *key)
     return i;
 }
 
-static bool is_loaded_later(const struct load *load, const cJSON *kv)
+static bool is_loaded_later(const struct load *load, const char *key)
 {
-    cleanup_free char *key = key_of(kv);
     return unserved_is_custom(key) && find_cache(load, key) == load->caches.count;
 }
 
-static bool load_object(struct loader *l, const cJSON *kv, struct error **err)
+static bool load_object(struct loader *l, const struct etcd_kv *kv, struct error **err)
 {
     struct load *load = l->load;
-    cleanup_free char *key = key_of(kv);
+    const char *key = kv->key;
     size_t i = find_cache(load, key);
     const struct cache *cache = i < load->caches.count ? load->caches.items[i] : NULL;
     cleanup_stored struct stored *object = NULL;
-    if (cache && !storage_read_kv(cache, key, kv, true, &object, err))
+    if (cache && !storage_read_kv(cache, kv, true, &object, err))
         return false;
     pthread_mutex_lock(&l->lock);
     if (!cache)
@@ -90,49 +80,40 @@ static bool load_object(struct loader *l, const cJSON *kv, struct error **err)
     return true;
 }
 
-static const cJSON *last_kv(const cJSON *answer)
-{
-    const cJSON *kvs = json_get(answer, "kvs");
-    return cJSON_GetArrayItem(kvs, cJSON_GetArraySize(kvs) - 1);
-}
-
-static void add_bound(struct loader *l, char *key_taken)
+static void add_bound(struct loader *l, const char *key)
 {
     ARRAY_GROW(l->bounds, l->bound_count);
-    l->bounds[l->bound_count++] = (struct bound){key_taken, false};
+    l->bounds[l->bound_count++] = (struct bound){mem_strdup(key), false};
 }
 
 /* The last bound so far is where the keys begin. */
 static bool find_bounds(struct loader *l, struct error **err)
 {
     for (bool more = true; more;) {
-        cleanup_json cJSON *answer =
-            fetch_range(l, l->bounds[l->bound_count - 1].key, l->end, KEYS_PAGE, "keys", err);
-        if (!answer)
+        cleanup_etcd_range struct etcd_range keys = {0};
+        if (!fetch_range(l, l->bounds[l->bound_count - 1].key, l->end, KEYS_PAGE, "keys", &keys,
+                         err))
             return false;
-        const cJSON *kv;
-        size_t count = 0, bounds_before = l->bound_count;
-        cJSON_ArrayForEach (kv, json_get(answer, "kvs")) {
-            if (++count % SMALL_PAGE == 0)
-                add_bound(l, key_of(kv));
+        size_t bounds_before = l->bound_count;
+        for (size_t i = 0; i < keys.kv_count; i++) {
+            if ((i + 1) % SMALL_PAGE == 0)
+                add_bound(l, keys.kvs[i].key);
             struct bound *page = &l->bounds[l->bound_count - 1];
-            page->is_needed = page->is_needed || !is_loaded_later(l->load, kv);
+            page->is_needed = page->is_needed || !is_loaded_later(l->load, keys.kvs[i].key);
         }
-        more = json_bool(answer, "more", false) && l->bound_count > bounds_before;
+        more = keys.more && l->bound_count > bounds_before;
     }
     l->bounds[l->bound_count - 1].is_needed = true; /* its keys may not all have been listed */
-    add_bound(l, mem_strdup(l->end));
+    add_bound(l, l->end);
     return true;
 }
 
-static bool load_objects(struct loader *l, const cJSON *answer, const cJSON *except,
-                         struct error **err)
+static bool load_objects(struct loader *l, const struct etcd_range *range, struct error **err)
 {
-    const cJSON *kv;
-    cJSON_ArrayForEach (kv, json_get(answer, "kvs"))
-        if (kv != except && !load_object(l, kv, err))
-            return false;
-    return true;
+    bool ok = true;
+    for (size_t i = 0; ok && i < range->kv_count; i++)
+        ok = load_object(l, &range->kvs[i], err);
+    return ok;
 }
 
 static void *load_pages(void *loader)
@@ -143,9 +124,10 @@ static void *load_pages(void *loader)
             continue;
         struct error *err = NULL;
         json_arena_enter();
-        cleanup_json cJSON *answer =
-            fetch_range(l, l->bounds[i].key, l->bounds[i + 1].key, 0, NULL, &err);
-        bool is_loaded = answer && load_objects(l, answer, NULL, &err);
+        cleanup_etcd_range struct etcd_range page = {0};
+        bool is_loaded =
+            fetch_range(l, l->bounds[i].key, l->bounds[i + 1].key, 0, NULL, &page, &err) &&
+            load_objects(l, &page, &err);
         json_arena_leave();
         if (is_loaded)
             continue;
@@ -186,9 +168,11 @@ int64_t load_count(struct storage *storage, struct load *load, const char *prefi
 {
     struct loader l = {.storage = storage, .load = load, .lock = PTHREAD_MUTEX_INITIALIZER};
     cleanup_free char *end = key_after_prefix(prefix);
-    cleanup_json cJSON *answer =
-        fetch_range(&l, prefix, end, loads_first, loads_first ? NULL : "count", err);
-    return answer && load_objects(&l, answer, NULL, err) ? (int64_t)etcd_uint(answer, "count") : -1;
+    cleanup_etcd_range struct etcd_range range = {0};
+    bool ok =
+        fetch_range(&l, prefix, end, loads_first, loads_first ? NULL : "count", &range, err) &&
+        load_objects(&l, &range, err);
+    return ok ? range.total : -1;
 }
 
 bool load_range(struct storage *storage, struct load *load, const char *from, const char *end,
@@ -196,13 +180,13 @@ bool load_range(struct storage *storage, struct load *load, const char *from, co
 {
     struct loader l = {
         .storage = storage, .load = load, .end = end, .lock = PTHREAD_MUTEX_INITIALIZER};
-    cleanup_json cJSON *first = fetch_range(&l, from, end, PAGE, NULL, err);
-    if (!first)
+    cleanup_etcd_range struct etcd_range first = {0};
+    if (!fetch_range(&l, from, end, PAGE, NULL, &first, err))
         return false;
-    const cJSON *resume_at = json_bool(first, "more", false) ? last_kv(first) : NULL;
-    bool ok = load_objects(&l, first, resume_at, err);
+    const char *resume_at = first.more && first.kv_count ? first.kvs[--first.kv_count].key : NULL;
+    bool ok = load_objects(&l, &first, err);
     if (ok && resume_at) {
-        add_bound(&l, key_of(resume_at));
+        add_bound(&l, resume_at);
         ok = find_bounds(&l, err) && load_in_parallel(&l, err);
     }
     for (size_t i = 0; i < l.bound_count; i++)

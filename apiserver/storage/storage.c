@@ -785,15 +785,16 @@ bool storage_delete_unreadable(struct storage *s, const struct resource *r, cons
     return result == COMMIT_DONE;
 }
 
-bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv, bool is_newest,
+bool storage_read_kv(const struct cache *c, const struct etcd_kv *kv, bool is_newest,
                      struct stored **object, struct error **err)
 {
     cleanup_buf struct buf value = {0};
-    etcd_bytes(kv, "value", &value);
+    const char *key = kv->key;
+    buf_add(&value, kv->value_len ? kv->value : "", kv->value_len);
     if (!encryption_open(c->name, key, &value, true, err))
         return false;
     cleanup_error struct error *why = NULL;
-    *object = stored_value_read(c->resource, key, etcd_uint(kv, "mod_revision"), &value, &why);
+    *object = stored_value_read(c->resource, key, kv->revision, &value, &why);
     if (!*object && !is_newest) {
         error_set(err, why->code, why->reason, "%s", why->message);
         return false;
@@ -824,26 +825,19 @@ bool storage_range_at(struct storage *s, const struct resource *r, const char *n
     buf_addc(&body, ',');
     etcd_add_bytes(&body, "range_end", end.data, end.len);
     buf_printf(&body, ",\"limit\":\"%zu\",\"revision\":\"%" PRIu64 "\"}", limit, revision);
-    cleanup_json cJSON *answer = NULL;
+    cleanup_etcd_range struct etcd_range range = {0};
     cleanup_error struct error *why = NULL;
-    enum etcd_outcome outcome =
-        etcd_call(s->etcd, "/v3/kv/range", body.data, true, s->timeout_ms, &answer, &why);
-    if (outcome != ETCD_DONE) {
+    if (!etcd_range_read(s->etcd, body.data, s->timeout_ms, &range, &why)) {
         if (!etcd_error_compacted(why))
             return store_error(err, ETCD_FAILED, why);
         error_set(err, 410, "Expired", "The resourceVersion for the provided list is too old.");
         return false;
     }
-    const cJSON *kvs = json_get(answer, "kvs"), *kv;
-    *items = mem_alloc(((size_t)cJSON_GetArraySize(kvs) + 1) * sizeof **items);
+    *items = mem_alloc((range.kv_count + 1) * sizeof **items);
     *count = 0;
-    int64_t got = 0;
-    cJSON_ArrayForEach(kv, kvs)
-    {
-        cleanup_buf struct buf key = {0};
+    for (size_t i = 0; i < range.kv_count; i++) {
         struct stored *o = NULL;
-        got++;
-        if (etcd_bytes(kv, "key", &key) && !storage_read_kv(c, key.data, kv, false, &o, err)) {
+        if (!storage_read_kv(c, &range.kvs[i], false, &o, err)) {
             while (*count)
                 stored_unref((*items)[--*count]);
             free(*items);
@@ -853,6 +847,6 @@ bool storage_range_at(struct storage *s, const struct resource *r, const char *n
         if (o)
             (*items)[(*count)++] = o;
     }
-    *remaining = (int64_t)etcd_uint(answer, "count") - got;
+    *remaining = range.total - (int64_t)range.kv_count;
     return true;
 }

@@ -9,6 +9,7 @@
 #include "etcd-lite/gateway/gateway_internal.h"
 
 #define HTTP_THREADS 2
+#define PROTOBUF     "application/x-protobuf"
 
 enum { GRPC_INTERNAL = 13 };
 
@@ -119,11 +120,18 @@ void call_answer(struct call *c, const struct msg_type *t, const void *response)
         rpc_finish(c->rpc, 0, NULL);
     } else {
         struct buf b = {0};
-        msg_print_json(t, response, &b);
+        const char *accept = httpd_header(c->req, "Accept");
+        bool as_protobuf = accept && strcmp(accept, PROTOBUF) == 0;
+        if (as_protobuf) {
+            buf_reserve(&b, msg_wire_size(t, response));
+            msg_encode(t, response, &b);
+        } else {
+            msg_print_json(t, response, &b);
+        }
         size_t len = b.len;
         call_metric_end(&c->metric, 0);
         store_metric_record(STORE_CLIENT_SENT_BYTES, (double)len);
-        httpd_reply_take(c->req, 200, "application/json", buf_take(&b), len);
+        httpd_reply_take(c->req, 200, as_protobuf ? PROTOBUF : "application/json", buf_take(&b), len);
     }
     call_free(c);
 }
