@@ -135,7 +135,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         .bind_address = mem_strdup("0.0.0.0"),
         .endpoint_reconciler = mem_strdup("lease"),
         .loads_all_first = test_plane() != TEST_PLANE_NONE,
-.event_ttl_ms = 3600000,
+        .event_ttl_ms = 3600000,
         .not_ready_seconds = 300,
         .unreachable_seconds = 300,
         .compaction_ms = 300000,
@@ -386,7 +386,7 @@ static bool run_apiserver(struct options *o, struct error **err)
                                       .cert_file = o->etcd_cert,
                                       .key_file = o->etcd_key,
                                       .compaction_interval_ms = o->compaction_ms,
-.loads_all_first = o->loads_all_first,
+                                      .loads_all_first = o->loads_all_first,
                                       .event_ttl_seconds = o->event_ttl_ms / 1000,
                                       .request_timeout_ms = o->request_timeout_ms};
     if (o->encryption_config && !encryption_start(o->encryption_config, o->encryption_reload, err))

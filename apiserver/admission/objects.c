@@ -14,8 +14,8 @@ bool admission_each(struct storage *storage, const char *group, const char *plur
     if (!c)
         return true;
     if (!cache_wait_loaded(c, NULL))
- return false;
- cleanup_buf struct buf prefix = {0}, unpacked = {0};
+        return false;
+    cleanup_buf struct buf prefix = {0}, unpacked = {0};
     cache_prefix(c, r->namespaced ? ns : "", &prefix);
     uint64_t revision;
     struct tree_root *root = cache_snapshot(c, &revision);

@@ -92,7 +92,8 @@ static struct cache *new_cache(struct storage *s, const struct resource *r)
     struct cache *c = cache_new(s, r);
     c->resource = &any;
     cache_index_init(&c->index, &any);
-    c->custom = c->loading = true;
+    c->custom = true;
+    c->loading = true;
     c->holders = 1;
     return c;
 }

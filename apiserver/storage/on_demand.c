@@ -2,10 +2,10 @@
  * therefore emptied when it is large and unused, and the next list or watch loads it again.
  * Idle time is counted in calls, so that a pause of the process cannot empty the cache between a
  * request's cache_is_loading() and its read. */
-#include <time.h>
 #include "apiserver/storage/cacher_internal.h"
 #include "apiserver/storage/deferred.h"
 #include "common/base/log.h"
+#include "common/base/timefmt.h"
 
 enum { UNLOAD_FROM_COUNT = 15000, IDLE_ROUNDS = 30 };
 
@@ -49,15 +49,15 @@ bool cache_awaits_demand(struct cache *cache)
 bool cache_load_on_demand(struct cache *cache, struct error **err)
 {
     struct storage *s = cache->storage;
-    struct timespec deadline = {.tv_sec = time(NULL) + s->timeout_ms / 1000 + 1};
-    if (pthread_mutex_timedlock(&s->load_mutex, &deadline) != 0)
-        return cache_require_loaded(cache, err);
+    int64_t deadline = time_monotonic_ms() + s->timeout_ms;
+    pthread_mutex_lock(&s->load_mutex);
     cleanup_error struct error *why = NULL;
-    if (cache->loading && !cache_load_late(cache, &why)) {
+    /* Requests that queued behind a failing load do not each try again. */
+    if (cache->loading && time_monotonic_ms() < deadline && !cache_load_late(cache, &why)) {
         log_warn("A watch cache cannot be loaded", "resource", cache->name, "err",
                  error_message(why));
         error_set(err, 503, "ServiceUnavailable", "%s cannot be read from the store", cache->name);
     }
     pthread_mutex_unlock(&s->load_mutex);
-    return !why;
+    return !why && cache_require_loaded(cache, err);
 }
