@@ -68,10 +68,9 @@ static bool item_of(struct gc *gc, const char *uid, struct item *out)
                              .is_virtual = n->is_virtual,
                              .being_deleted = n->being_deleted,
                              .deleting_dependents = n->deleting_dependents,
-                             .has_dependents = n->dependents.count > 0};
-        STRMAP_EACH (e, &n->dependents)
-            out->dependents_wait =
-                out->dependents_wait || ((struct gc_node *)e->value)->deleting_dependents;
+                             .has_dependents = n->dependents != NULL};
+        for (const struct gc_edge *e = n->dependents; e; e = e->next)
+            out->dependents_wait |= e->dependent->deleting_dependents;
     }
     pthread_mutex_unlock(&gc->lock);
     return n != NULL;
@@ -413,9 +412,10 @@ static bool reconcile_orphan(struct controller *c, const char *key, struct error
     pthread_mutex_lock(&gc->lock);
     const struct gc_node *n = gc_graph_node(&gc->graph, key);
     size_t count = 0;
-    struct item *dependents = mem_alloc((n ? n->dependents.count + 1 : 1) * sizeof(*dependents));
-    for (const struct strmap_entry *e = n ? n->dependents.first : NULL; e; e = e->next) {
-        const struct gc_node *d = e->value;
+    struct item *dependents = NULL;
+    for (const struct gc_edge *e = n ? n->dependents : NULL; e; e = e->next) {
+        const struct gc_node *d = e->dependent;
+        ARRAY_GROW(dependents, count);
         dependents[count++] = (struct item){.api_version = d->api_version,
                                             .kind = d->kind,
                                             .ns = mem_strdup(d->ns),

@@ -1,5 +1,5 @@
 /* Keeps the ownership graph up to date from informer events (Kubernetes' GraphBuilder) and queues
- * for gc.c the objects that a change concerns. An edge is stored twice: among the dependent's
+ * for gc.c the objects that a change concerns. An edge is in two lists: the dependent's
  * owners and the owner's dependents. "Coordinates" are apiVersion, kind, namespace and name, which
  * a reference may give wrongly for its uid. */
 #include "controller-manager/cleanup/gc_graph.h"
@@ -21,23 +21,44 @@ static const char *intern(struct gc_graph *g, const char *text)
     return copy;
 }
 
-static void owners_free(struct gc_owner *owners, size_t count)
+static void release_reference(struct gc_owner *o)
 {
-    for (size_t i = 0; i < count; i++) {
-        free(owners[i].name);
-        free(owners[i].uid);
-    }
-    free(owners);
+    if (--o->edges)
+        return;
+    free(o->name);
+    free(o->uid);
+    free(o);
+}
+
+static void edge_free(struct gc_edge *e)
+{
+    release_reference(e->reference);
+    free(e);
+}
+
+static struct gc_node *node_new(struct strmap_entry *entry)
+{
+    return entry->value = mem_dup(&(struct gc_node){.uid = entry->key}, sizeof(struct gc_node));
+}
+
+static void set_coordinates(struct gc_graph *g, struct gc_node *n, const char *api_version,
+                            const char *kind, const char *ns, const char *name)
+{
+    size_t ns_size = strlen(ns) + 1, name_size = strlen(name) + 1;
+    char *text = mem_realloc(NULL, ns_size + name_size);
+    n->name = memcpy(mempcpy(text, ns, ns_size), name, name_size);
+    free(n->ns);
+    n->ns = text;
+    n->api_version = intern(g, api_version);
+    n->kind = intern(g, kind);
 }
 
 static void node_free(void *p)
 {
     struct gc_node *n = p;
-    owners_free(n->owners, n->owner_count);
-    strmap_clear(&n->dependents, NULL);
+    for (struct gc_edge *e; (e = n->owners); edge_free(e))
+        n->owners = e->next_owner;
     free(n->ns);
-    free(n->name);
-    free(n->uid);
     free(n);
 }
 
@@ -86,67 +107,74 @@ bool gc_graph_owner_known_absent(const struct gc_graph *g, const char *api_versi
 
 /* --- edges --- */
 
-static struct gc_owner *owners_of(struct gc_graph *g, const cJSON *object, size_t *count)
+static bool is_same_reference(const struct gc_owner *o, const cJSON *ref)
 {
-    const cJSON *refs = json_path(object, "metadata.ownerReferences"), *ref;
-    *count = 0;
-    size_t n = cJSON_IsArray(refs) ? (size_t)cJSON_GetArraySize(refs) : 0;
-    if (!n)
-        return NULL;
-    struct gc_owner *owners = mem_alloc(n * sizeof(*owners));
-    cJSON_ArrayForEach(ref, refs)
-    {
-        const char *uid = json_str_or(ref, "uid", "");
-        if (!*uid)
-            continue;
-        owners[(*count)++] =
-            (struct gc_owner){.api_version = intern(g, json_str_or(ref, "apiVersion", "")),
-                              .kind = intern(g, json_str_or(ref, "kind", "")),
-                              .name = mem_strdup(json_str_or(ref, "name", "")),
-                              .uid = mem_strdup(uid),
-                              .blocks = json_bool(ref, "blockOwnerDeletion", false)};
+    return !strcmp(o->name, json_str_or(ref, "name", "")) &&
+           !strcmp(o->kind, json_str_or(ref, "kind", "")) &&
+           !strcmp(o->api_version, json_str_or(ref, "apiVersion", "")) &&
+           o->blocks == json_bool(ref, "blockOwnerDeletion", false);
+}
+
+/* sibling: an edge to the same owner, or NULL. */
+static struct gc_owner *share_reference(struct gc_graph *g, const cJSON *ref, const struct gc_edge *sibling)
+{
+    struct gc_owner *o = sibling ? sibling->reference : NULL;
+    if (!o || !is_same_reference(o, ref)) {
+        o = mem_alloc(sizeof *o);
+        *o = (struct gc_owner){.api_version = intern(g, json_str_or(ref, "apiVersion", "")),
+                               .kind = intern(g, json_str_or(ref, "kind", "")),
+                               .name = mem_strdup(json_str_or(ref, "name", "")),
+                               .uid = mem_strdup(json_str(ref, "uid")),
+                               .blocks = json_bool(ref, "blockOwnerDeletion", false)};
     }
-    return owners;
+    o->edges++;
+    return o;
 }
 
-static const struct gc_owner *owner_with_uid(const struct gc_owner *owners, size_t count,
-                                             const char *uid)
+/* The link that points to the edge with that owner, or the last link. */
+static struct gc_edge **find_edge(struct gc_edge **link, const char *owner_uid)
 {
-    for (size_t i = 0; i < count; i++)
-        if (strcmp(owners[i].uid, uid) == 0)
-            return &owners[i];
-    return NULL;
+    while (*link && strcmp((*link)->reference->uid, owner_uid) != 0)
+        link = &(*link)->next_owner;
+    return link;
 }
 
-static void add_to_owner(struct gc_graph *g, struct gc_node *n, const struct gc_owner *o)
+/* Does the dependent give its owner other coordinates than it has? The API tells who is right. */
+static bool is_mistaken(const struct gc_edge *e, const struct gc_node *owner)
 {
-    struct gc_node *owner = gc_graph_node(g, o->uid);
-    if (owner) {
-        strmap_put(&owner->dependents, n->uid, n);
-        /* Dependents that call one uid by different names: look, the API tells who is right. */
-        if (!owner->is_virtual &&
-            ((owner->deleting_dependents && o->blocks) || strcmp(owner->name, o->name) != 0 || strcmp(owner->kind, o->kind) != 0 ||
-             (*owner->ns && strcmp(owner->ns, n->ns) != 0)))
-            enqueue_node(g, n, GC_LOOK_DELETE);
+    return strcmp(owner->name, e->reference->name) != 0 || strcmp(owner->kind, e->reference->kind) != 0 ||
+           (*owner->ns && strcmp(owner->ns, e->dependent->ns) != 0);
+}
+
+static struct gc_edge *add_to_owner(struct gc_graph *g, struct gc_node *n, const cJSON *ref)
+{
+    struct strmap_entry *entry = strmap_at(&g->nodes, json_str(ref, "uid"));
+    bool is_known = entry->value != NULL;
+    struct gc_node *owner = is_known ? entry->value : node_new(entry);
+    struct gc_edge *last = owner->dependents ? owner->dependents->previous : NULL;
+    struct gc_edge *e = mem_alloc(sizeof *e);
+    *e = (struct gc_edge){.reference = share_reference(g, ref, last), .dependent = n, .previous = last};
+    *(last ? &last->next : &owner->dependents) = e;
+    owner->dependents->previous = e;
+    const struct gc_owner *o = e->reference;
+    if (!is_known) {
+        set_coordinates(g, owner, o->api_version, o->kind, n->ns, o->name);
+        owner->is_virtual = true;
+        enqueue_node(g, owner, GC_LOOK_VIRTUAL);
+    } else if (!owner->is_virtual && ((owner->deleting_dependents && o->blocks) || is_mistaken(e, owner))) {
+        enqueue_node(g, n, GC_LOOK_DELETE);
+    }
+    return e;
+}
+
+static void remove_from_owner(struct gc_graph *g, struct gc_edge *e)
+{
+    if (!e->previous)
         return;
-    }
-    owner = mem_alloc(sizeof(*owner));
-    *owner = (struct gc_node){.api_version = o->api_version,
-                              .kind = o->kind,
-                              .ns = mem_strdup(n->ns),
-                              .name = mem_strdup(o->name),
-                              .uid = mem_strdup(o->uid),
-                              .is_virtual = true};
-    strmap_put(&g->nodes, owner->uid, owner);
-    strmap_put(&owner->dependents, n->uid, n);
-    enqueue_node(g, owner, GC_LOOK_VIRTUAL);
-}
-
-static void remove_from_owner(struct gc_graph *g, const struct gc_node *n, const char *owner_uid)
-{
-    struct gc_node *owner = gc_graph_node(g, owner_uid);
-    if (owner)
-        strmap_remove(&owner->dependents, n->uid);
+    struct gc_node *owner = gc_graph_node(g, e->reference->uid);
+    (e->next ? e->next : owner->dependents)->previous = e->previous;
+    *(e == owner->dependents ? &owner->dependents : &e->previous->next) = e->next;
+    e->next = e->previous = NULL;
 }
 
 /* The last dependent that held up its owner's deletion wakes the owner. */
@@ -155,45 +183,55 @@ static void wake_unblocked_owner(struct gc_graph *g, const char *owner_uid)
     const struct gc_node *owner = gc_graph_node(g, owner_uid);
     if (!owner || !owner->deleting_dependents)
         return;
-    STRMAP_EACH (e, &owner->dependents) {
-        const struct gc_node *d = e->value;
-        const struct gc_owner *o = owner_with_uid(d->owners, d->owner_count, owner_uid);
-        if (o && o->blocks)
+    for (const struct gc_edge *e = owner->dependents; e; e = e->next)
+        if (e->reference->blocks)
             return;
-    }
     enqueue_node(g, owner, GC_LOOK_DELETE);
 }
 
+static void update_edge(struct gc_graph *g, struct gc_edge *e, const cJSON *ref)
+{
+    struct gc_owner *old = e->reference;
+    e->reference = share_reference(g, ref, e);
+    if (old->blocks && !e->reference->blocks)
+        wake_unblocked_owner(g, old->uid);
+    release_reference(old);
+}
+
+/* Of several references to one uid, the first counts. */
 static void replace_owners(struct gc_graph *g, struct gc_node *n, const cJSON *object)
 {
-    size_t count;
-    struct gc_owner *now = owners_of(g, object, &count), *before = n->owners;
-    size_t before_count = n->owner_count;
-    n->owners = now;
-    n->owner_count = count;
-    for (size_t i = 0; i < count; i++) {
-        const struct gc_owner *old = owner_with_uid(before, before_count, now[i].uid);
-        if (!old)
-            add_to_owner(g, n, &now[i]);
-        else if (old->blocks && !now[i].blocks)
-            wake_unblocked_owner(g, now[i].uid);
-    }
-    for (size_t i = 0; i < before_count; i++) {
-        if (owner_with_uid(now, count, before[i].uid))
+    const cJSON *refs = json_path(object, "metadata.ownerReferences");
+    struct gc_edge *before = n->owners;
+    n->owners = NULL;
+    for (const cJSON *ref = cJSON_IsArray(refs) ? refs->child : NULL; ref; ref = ref->next) {
+        const char *uid = json_str_or(ref, "uid", "");
+        struct gc_edge **now = find_edge(&n->owners, uid), **old = find_edge(&before, uid);
+        if (!*uid || *now)
             continue;
-        remove_from_owner(g, n, before[i].uid);
-        if (before[i].blocks)
-            wake_unblocked_owner(g, before[i].uid);
+        if (*old) {
+            *now = *old;
+            *old = (*old)->next_owner;
+            (*now)->next_owner = NULL;
+            update_edge(g, *now, ref);
+        } else {
+            *now = add_to_owner(g, n, ref);
+        }
     }
-    owners_free(before, before_count);
+    for (struct gc_edge *e; (e = before); edge_free(e)) {
+        before = e->next_owner;
+        remove_from_owner(g, e);
+        if (e->reference->blocks)
+            wake_unblocked_owner(g, e->reference->uid);
+    }
 }
 
 /* --- events --- */
 
 static void look_at_dependents(struct gc_graph *g, const struct gc_node *n)
 {
-    STRMAP_EACH (e, &n->dependents)
-        enqueue_node(g, e->value, GC_LOOK_DELETE);
+    for (const struct gc_edge *e = n->dependents; e; e = e->next)
+        enqueue_node(g, e->dependent, GC_LOOK_DELETE);
 }
 
 /* Did the object's deletion begin to wait for this finalizer with this event? */
@@ -221,13 +259,9 @@ static void note_transitions(struct gc_graph *g, struct gc_node *n, const cJSON 
  * not exist. */
 static void look_at_mistaken_dependents(struct gc_graph *g, const struct gc_node *n)
 {
-    STRMAP_EACH (e, &n->dependents) {
-        struct gc_node *d = e->value;
-        const struct gc_owner *o = owner_with_uid(d->owners, d->owner_count, n->uid);
-        if (o && (strcmp(o->name, n->name) != 0 || strcmp(o->kind, n->kind) != 0 ||
-                  (*n->ns && strcmp(n->ns, d->ns) != 0)))
-            enqueue_node(g, d, GC_LOOK_DELETE);
-    }
+    for (const struct gc_edge *e = n->dependents; e; e = e->next)
+        if (is_mistaken(e, n))
+            enqueue_node(g, e->dependent, GC_LOOK_DELETE);
 }
 
 void gc_graph_observe(struct gc_graph *g, const cJSON *old, const cJSON *object)
@@ -235,23 +269,13 @@ void gc_graph_observe(struct gc_graph *g, const cJSON *old, const cJSON *object)
     const char *uid = meta_uid(object);
     if (!*uid)
         return;
-    struct gc_node *n = gc_graph_node(g, uid);
-    if (!n) {
-        n = mem_alloc(sizeof(*n));
-        n->uid = mem_strdup(uid);
-        n->ns = mem_strdup(meta_ns(object));
-        n->name = mem_strdup(meta_name(object));
-        n->api_version = intern(g, json_str_or(object, "apiVersion", ""));
-        n->kind = intern(g, json_str_or(object, "kind", ""));
-        strmap_put(&g->nodes, uid, n);
-    } else if (n->is_virtual) {
+    struct strmap_entry *entry = strmap_at(&g->nodes, uid);
+    struct gc_node *n = entry->value;
+    if (!n || n->is_virtual) {
+        n = n ? n : node_new(entry);
         n->is_virtual = false;
-        free(n->ns);
-        free(n->name);
-        n->ns = mem_strdup(meta_ns(object));
-        n->name = mem_strdup(meta_name(object));
-        n->api_version = intern(g, json_str_or(object, "apiVersion", ""));
-        n->kind = intern(g, json_str_or(object, "kind", ""));
+        set_coordinates(g, n, json_str_or(object, "apiVersion", ""), json_str_or(object, "kind", ""),
+                        meta_ns(object), meta_name(object));
         look_at_mistaken_dependents(g, n);
     }
     replace_owners(g, n, object);
@@ -260,13 +284,15 @@ void gc_graph_observe(struct gc_graph *g, const cJSON *old, const cJSON *object)
 
 static void remove_node(struct gc_graph *g, struct gc_node *n)
 {
-    strmap_remove(&g->nodes, n->uid);
-    for (size_t i = 0; i < n->owner_count; i++)
-        remove_from_owner(g, n, n->owners[i].uid);
+    for (struct gc_edge *e = n->owners; e; e = e->next_owner)
+        remove_from_owner(g, e);
     /* Its dependents are to be judged anew, and owners that waited for it may be free to go. */
     look_at_dependents(g, n);
-    for (size_t i = 0; i < n->owner_count; i++)
-        wake_unblocked_owner(g, n->owners[i].uid);
+    for (struct gc_edge *e; (e = n->dependents); e->next = e->previous = NULL)
+        n->dependents = e->next;
+    strmap_remove(&g->nodes, n->uid);
+    for (const struct gc_edge *e = n->owners; e; e = e->next_owner)
+        wake_unblocked_owner(g, e->reference->uid);
     node_free(n);
 }
 
@@ -275,7 +301,7 @@ void gc_graph_deleted(struct gc_graph *g, const char *uid)
     struct gc_node *n = gc_graph_node(g, uid);
     if (!n)
         return;
-    if (n->dependents.count)
+    if (n->dependents)
         gc_graph_note_absent_owner(g, n->api_version, n->kind, n->ns, n->name, n->uid);
     remove_node(g, n);
 }
@@ -288,16 +314,16 @@ static bool take_other_coordinates(struct gc_graph *g, struct gc_node *n, const 
     const struct gc_owner *other = NULL;
     const struct gc_node *by = NULL;
     for (int pass = 0; pass < 2; pass++) {
-        STRMAP_EACH (e, &n->dependents) {
-            struct gc_node *d = e->value;
-            const struct gc_owner *o = owner_with_uid(d->owners, d->owner_count, n->uid);
-            bool same = o && strcmp(o->name, name) == 0 && strcmp(o->kind, kind) == 0 &&
+        for (const struct gc_edge *e = n->dependents; e; e = e->next) {
+            const struct gc_node *d = e->dependent;
+            const struct gc_owner *o = e->reference;
+            bool same = strcmp(o->name, name) == 0 && strcmp(o->kind, kind) == 0 &&
                         strcmp(o->api_version, api_version) == 0 &&
                         (!*ns || strcmp(d->ns, ns) == 0);
-            if (o && !same) {
+            if (!same) {
                 other = o;
                 by = d;
-            } else if (same && pass == 1) {
+            } else if (pass == 1) {
                 enqueue_node(g, d, GC_LOOK_DELETE);
             }
         }
@@ -305,12 +331,7 @@ static bool take_other_coordinates(struct gc_graph *g, struct gc_node *n, const 
             return false;
     }
     if (strcmp(n->name, name) == 0 && strcmp(n->kind, kind) == 0 && strcmp(n->ns, ns) == 0) {
-        free(n->ns);
-        free(n->name);
-        n->ns = mem_strdup(by->ns);
-        n->name = mem_strdup(other->name);
-        n->kind = other->kind;
-        n->api_version = other->api_version;
+        set_coordinates(g, n, other->api_version, other->kind, by->ns, other->name);
         enqueue_node(g, n, GC_LOOK_VIRTUAL);
     }
     return true;
@@ -337,13 +358,11 @@ void gc_graph_absent(struct gc_graph *g, const char *api_version, const char *ki
 size_t gc_graph_blocking_dependents(const struct gc_node *node, struct gc_node **out, size_t max)
 {
     size_t count = 0;
-    STRMAP_EACH (e, &node->dependents) {
-        struct gc_node *d = e->value;
-        const struct gc_owner *o = owner_with_uid(d->owners, d->owner_count, node->uid);
-        if (!o || !o->blocks)
+    for (const struct gc_edge *e = node->dependents; e; e = e->next) {
+        if (!e->reference->blocks)
             continue;
         if (count < max)
-            out[count] = d;
+            out[count] = e->dependent;
         count++;
     }
     return count;

@@ -14,17 +14,26 @@
 #define FINALIZER_FOREGROUND "foregroundDeletion"
 #define FINALIZER_ORPHAN     "orphan"
 
+/* An owner reference. Dependents that follow each other with equal references share one. */
 struct gc_owner {
     const char *api_version, *kind; /* interned by the graph */
     char *name, *uid;
     bool blocks; /* blockOwnerDeletion */
+    unsigned edges;
+};
+struct gc_edge {
+    struct gc_owner *reference;
+    struct gc_node *dependent;
+    struct gc_edge *next_owner; /* of the same dependent */
+    /* Among the owner's dependents, oldest first. The first one's `previous` is the last one. Both
+     * are NULL once the owner's node has been removed. */
+    struct gc_edge *next, *previous;
 };
 struct gc_node {
     const char *api_version, *kind; /* interned */
-    char *ns, *name, *uid;
-    struct gc_owner *owners;
-    size_t owner_count;
-    struct strmap dependents; /* uid -> struct gc_node */
+    char *ns;                       /* the name is in the same allocation */
+    const char *name, *uid;
+    struct gc_edge *owners, *dependents;
     bool is_virtual;
     bool being_deleted;       /* has a deletionTimestamp */
     bool deleting_dependents; /* ... and waits for its dependents to go first */

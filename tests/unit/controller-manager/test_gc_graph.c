@@ -179,7 +179,7 @@ START_TEST(unblocking_and_disowning_wake_the_owner)
     gc_graph_observe(g, unblocked, pod);
     gc_graph_observe(g, pod, free_pod);
     expect_looks("delete:rs");
-    ck_assert_uint_eq(gc_graph_node(g, "rs")->dependents.count, 0);
+    ck_assert_ptr_null(gc_graph_node(g, "rs")->dependents);
     end(g);
 }
 END_TEST
@@ -202,6 +202,60 @@ START_TEST(orphaning_is_asked_for_once)
 }
 END_TEST
 
+enum { UIDS = 8 };
+
+/* Bit o of owners[d]: d names o. Bit d of dependents[o]: o's node has been there since. */
+static void check_edges(const struct gc_graph *g, const unsigned *owners, const unsigned *blocked,
+                        const unsigned *dependents)
+{
+    for (int i = 0; i < UIDS; i++) {
+        const struct gc_node *n = gc_graph_node(g, (char[]){(char)('0' + i), 0});
+        unsigned up = 0, blocks = 0, down = 0;
+        for (const struct gc_edge *e = n ? n->owners : NULL; e; e = e->next_owner) {
+            up += 1U << (*e->reference->uid - '0');
+            blocks += (unsigned)e->reference->blocks << (*e->reference->uid - '0');
+        }
+        for (const struct gc_edge *e = n ? n->dependents : NULL; e; e = e->next)
+            down += 1U << (*e->dependent->uid - '0');
+        ck_assert(up == owners[i] && blocks == blocked[i] && down == dependents[i]);
+    }
+}
+
+/* With cycles, objects that own themselves, and owners that are named twice. */
+START_TEST(edges_follow_random_changes)
+{
+    unsigned seed = (unsigned)_i, owners[UIDS] = {0}, blocked[UIDS] = {0}, dependents[UIDS] = {0};
+    struct gc_graph *g = graph();
+    for (int step = 0; step < 500; step++) {
+        int i = rand_r(&seed) % UIDS, references = rand_r(&seed) % 5 - 1;
+        unsigned before = owners[i];
+        const char uid[] = {(char)('0' + i), 0};
+        cleanup_json cJSON *o = object("ReplicaSet", uid, NULL, false, "");
+        owners[i] = blocked[i] = 0;
+        for (int r = 0; r < references; r++) {
+            unsigned owner = rand_r(&seed) % UIDS, blocks = rand_r(&seed) % 2;
+            cJSON *ref = cJSON_CreateObject();
+            json_set_str(ref, "uid", (char[]){(char)('0' + owner), 0});
+            json_set_bool(ref, "blockOwnerDeletion", blocks);
+            cJSON_AddItemToArray(json_ensure_array(o, "metadata.ownerReferences"), ref);
+            blocked[i] |= blocks << owner & ~owners[i];
+            owners[i] |= 1U << owner;
+        }
+        for (int owner = 0; owner < UIDS; owner++)
+            if ((before ^ owners[i]) >> owner & 1)
+                dependents[owner] = (dependents[owner] & ~(1U << i)) | (owners[i] >> owner & 1) << i;
+        if (references < 0) {
+            gc_graph_deleted(g, uid);
+            dependents[i] = 0;
+        } else {
+            gc_graph_observe(g, NULL, o);
+        }
+        check_edges(g, owners, blocked, dependents);
+    }
+    end(g);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("gc_graph");
@@ -213,6 +267,7 @@ int main(void)
     tcase_add_test(t, foreground_deletion_waits_for_blocking_dependents);
     tcase_add_test(t, unblocking_and_disowning_wake_the_owner);
     tcase_add_test(t, orphaning_is_asked_for_once);
+    tcase_add_loop_test(t, edges_follow_random_changes, 1, 5);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
