@@ -12,6 +12,7 @@
 #include "common/json/json.h"
 #include "common/json/json_arena.h"
 #include "common/json/json_fields.h"
+#include "common/json/json_packed.h"
 #include "common/json/json_skim.h"
 #include "common/client/kube_client_list.h"
 #include "common/base/log.h"
@@ -52,6 +53,7 @@ struct informer {
     struct handler *handlers;
     pthread_t thread;
     bool shares_json;
+    const char *(*packed_family)(const cJSON *object);
     struct json_fields fields, event_fields; /* of an object, and of a watch event */
     struct informer_sink sink;
     void (*strip)(cJSON *object);
@@ -102,6 +104,7 @@ struct informer *informer_new(const struct informer_options *o)
     if (o->sink)
         i->sink = *o->sink;
     i->shares_json = o->shares_json;
+    i->packed_family = o->packed_family;
     i->strip = o->strip;
     i->saved = offline_copy_new(o->resource, o->saved_subset);
     i->list_consistent = o->consistent;
@@ -151,24 +154,28 @@ static bool is_past(const struct informer *i, const char *rv)
     return rv && *rv && version(rv) < version(i->resource_version);
 }
 
-/* Stores the object (its reference is taken), with the version that the store now has, and tells the
+static void remove_object(struct informer *i, const char *key)
+{
+    pthread_mutex_lock(&i->lock);
+    cleanup_object struct kube_object *gone = store_remove(&i->store, key);
+    pthread_mutex_unlock(&i->lock);
+    notify(i, INFORMER_DELETED, gone, NULL);
+}
+
+/* Stores the object in place of `old` (or NULL), with the version that the store now has, and tells the
  * handlers. */
-static void upsert(struct informer *i, struct kube_object *o, const char *rv)
+static void upsert(struct informer *i, const struct kube_object *old, struct kube_object *o, const char *rv)
 {
     /* Deleted and made again while we were not looking: two objects, not one that changed. */
+    if (old && strcmp(old->uid, o->uid) != 0) {
+        remove_object(i, o->key);
+        old = NULL;
+    }
     pthread_mutex_lock(&i->lock);
-    struct kube_object *known = store_find(&i->store, o->key);
-    cleanup_object struct kube_object *dead =
-        known && strcmp(known->uid, o->uid) ? store_remove(&i->store, o->key) : NULL;
-    pthread_mutex_unlock(&i->lock);
-    if (dead)
-        notify(i, INFORMER_DELETED, dead, NULL);
-    pthread_mutex_lock(&i->lock);
-    cleanup_object struct kube_object *old = store_put(&i->store, o);
+    store_put(&i->store, o);
     set_resource_version(i, rv);
     pthread_mutex_unlock(&i->lock);
     notify(i, old ? INFORMER_UPDATED : INFORMER_ADDED, old, o);
-    kube_object_unref(o);
 }
 
 /* Items of a list come without apiVersion and kind. */
@@ -180,7 +187,14 @@ static struct kube_object *object_from(struct informer *i, cJSON *json)
         json_set_str(json, "kind", i->kind);
     if (i->strip)
         i->strip(json);
-    return i->shares_json ? kube_object_new_shared(json) : kube_object_new(json);
+    const char *family = i->packed_family ? i->packed_family(json) : NULL;
+    if (!family)
+        return i->shares_json ? kube_object_new_shared(json) : kube_object_new(json);
+    struct json_packed *packed = json_pack(json, family);
+    cJSON_Delete(json);
+    struct kube_object *o = kube_object_unpack(packed);
+    json_packed_unref(packed);
+    return o;
 }
 
 /* A tree that is only copied into shared blocks would leave holes between them in the heap. */
@@ -207,7 +221,6 @@ static void add_selectors(const struct informer *i, struct buf *path)
 
 struct listing {
     struct informer *informer;
-    struct strmap *unlisted; /* keys of the store that the list has not brought so far */
     bool begun;
     struct offline_copy *saved; /* NULL if the items are not to be saved */
 };
@@ -223,8 +236,7 @@ static void on_list_head(void *userdata, const cJSON *head)
     size_t n = strlen(list_kind);
     if (!i->kind && n > 4 && !strcmp(list_kind + n - 4, "List"))
         i->kind = mem_strndup(list_kind, n - 4);
-    STRMAP_EACH (known, &i->store.objects) /* only this thread changes them */
-        strmap_add(l->unlisted, known->key);
+    store_mark_all_stale(&i->store);
     if (i->sink.set)
         i->sink.list_begins(i->sink.userdata);
 }
@@ -245,24 +257,20 @@ static bool on_list_item(void *userdata, const char *text, size_t len)
     cJSON *json = parse_fields(i, text, len, &i->fields);
     if (!json)
         return false;
-    struct kube_object *o = object_from(i, json);
-    struct kube_object *old = store_find(&i->store, o->key);
-    strmap_remove(l->unlisted, o->key);
+    cleanup_object struct kube_object *o = object_from(i, json), *old = store_get(&i->store, o->key);
     if (old && !i->other_history && !strcmp(old->resource_version, o->resource_version) && !strcmp(old->uid, o->uid))
-        kube_object_unref(o);
+        store_confirm(&i->store, o->key);
     else
-        upsert(i, o, NULL);
+        upsert(i, old, o, NULL);
     return true;
 }
 
-static void end_list(struct informer *i, const struct strmap *unlisted, const char *rv)
+static void end_list(struct informer *i, const char *rv)
 {
-    STRMAP_EACH (e, unlisted) {
-        pthread_mutex_lock(&i->lock);
-        cleanup_object struct kube_object *gone = store_remove(&i->store, e->key);
-        pthread_mutex_unlock(&i->lock);
-        notify(i, INFORMER_DELETED, gone, NULL);
-    }
+    cleanup_strmap struct strmap unlisted = {0};
+    store_stale_keys(&i->store, &unlisted);
+    STRMAP_EACH (e, &unlisted)
+        remove_object(i, e->key);
     if (i->sink.set)
         i->sink.list_ends(i->sink.userdata);
     pthread_mutex_lock(&i->lock);
@@ -284,8 +292,7 @@ static bool list(struct informer *i, struct error **err)
     else
         buf_printf(&path, "?resourceVersion=%s", *i->resource_version ? i->resource_version : "0");
     add_selectors(i, &path);
-    cleanup_strmap struct strmap unlisted = {0};
-    struct listing l = {.informer = i, .unlisted = &unlisted, .saved = i->saved};
+    struct listing l = {.informer = i, .saved = i->saved};
     const struct json_list_handlers handlers = {on_list_head, on_list_item, &l};
     cleanup_json cJSON *answer = kube_list_items(i->client, path.data, &handlers, err);
     i->list_consistent |= l.begun && !answer; /* the store may be ahead of our resourceVersion now */
@@ -303,7 +310,7 @@ static bool list(struct informer *i, struct error **err)
     if (!l.begun) /* "items": null */
         on_list_head(&l, answer);
     offline_copy_end_list(i->saved);
-    end_list(i, &unlisted, rv);
+    end_list(i, rv);
     i->must_list = i->list_consistent = i->other_history = false;
     return true;
 }
@@ -314,13 +321,12 @@ static void fall_back_to_saved(struct informer *i, const struct error *failure)
     cleanup_json cJSON *items = offline_copy_note_failure(i->saved, failure);
     if (!items)
         return;
-    cleanup_strmap struct strmap unlisted = {0};
-    struct listing l = {.informer = i, .unlisted = &unlisted};
+    struct listing l = {.informer = i};
     i->other_history = true; /* they have been adapted, and kept their resourceVersion */
     on_list_head(&l, NULL);
     for (const cJSON *item = items->child; item; item = item->next)
         on_list_item(&l, item->valuestring, strlen(item->valuestring));
-    end_list(i, &unlisted, NULL);
+    end_list(i, NULL);
 }
 
 static void pass_to_sink(struct informer *i, bool deleted, const char *line, size_t len)
@@ -379,7 +385,8 @@ static bool on_watch_line(void *userdata, const char *line, size_t len)
         pthread_mutex_unlock(&i->lock);
     } else if (!strcmp(type, "ADDED") || !strcmp(type, "MODIFIED")) {
         cJSON_DetachItemViaPointer(event, object);
-        upsert(i, object_from(i, object), rv);
+        cleanup_object struct kube_object *o = object_from(i, object), *old = store_get(&i->store, o->key);
+        upsert(i, old, o, rv);
     } else if (!strcmp(type, "DELETED")) {
         cJSON_DetachItemViaPointer(event, object);
         cleanup_object struct kube_object *last = object_from(i, object);
@@ -563,7 +570,7 @@ const char *informer_api_version(const struct informer *i)
 struct kube_object *informer_get(struct informer *i, const char *key)
 {
     pthread_mutex_lock(&i->lock);
-    struct kube_object *o = kube_object_ref(store_find(&i->store, key));
+    struct kube_object *o = store_get(&i->store, key);
     pthread_mutex_unlock(&i->lock);
     return o;
 }
@@ -592,8 +599,14 @@ void informer_by_index(struct informer *i, const char *index_name, const char *v
 void informer_by_group(struct informer *i, const char *index_name, const char *value, informer_group_fn *choose,
                        void *ctx, struct kube_object_list *out)
 {
+    informer_filter_groups(i, index_name, value, &(struct informer_group_filter){.choose = choose, .ctx = ctx}, out);
+}
+
+void informer_filter_groups(struct informer *i, const char *index_name, const char *value,
+                            const struct informer_group_filter *filter, struct kube_object_list *out)
+{
     pthread_mutex_lock(&i->lock);
-    store_by_index(&i->store, index_name, value, choose, ctx, out);
+    store_by_index(&i->store, index_name, value, filter, out);
     pthread_mutex_unlock(&i->lock);
 }
 

@@ -48,6 +48,10 @@ struct informer_options {
     /* Objects keep what is equal in them once (json_shared.h): for who holds all pods of a cluster.
      */
     bool shares_json;
+    /* With shares_json: objects for which this returns a family are stored packed (json_packed.h).
+     * Each lookup then builds a new kube_object, so do not compare their addresses, and do not hold
+     * many for long. NULL: none is packed. */
+    const char *(*packed_family)(const cJSON *object);
     /* The fields that this process reads, as paths of json_fields.h; the others are not parsed.
      * NULL keeps all. apiVersion, kind and the metadata's name, namespace, uid and resourceVersion
      * are always kept, and managedFields never. */
@@ -88,6 +92,9 @@ void informer_by_index(struct informer *i, const char *index_name, const char *v
  * group of one. All groups are seen at one moment: `choose` runs under the informer's lock. */
 void informer_by_group(struct informer *i, const char *index_name, const char *value,
                        informer_group_fn *choose, void *ctx, struct kube_object_list *out);
+void informer_filter_groups(struct informer *i, const char *index_name, const char *value,
+                            const struct informer_group_filter *filter,
+                            struct kube_object_list *out);
 size_t informer_count_by_index(struct informer *i, const char *index_name, const char *value);
 /* Resource version up to which the store is current (0 before the first list). */
 unsigned long long informer_resource_version(struct informer *i);

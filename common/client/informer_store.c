@@ -4,6 +4,7 @@
 #include "common/client/informer_store.h"
 #include <string.h>
 #include "common/json/json.h"
+#include "common/json/json_packed.h"
 #include "common/base/mem.h"
 
 struct store_index {
@@ -25,12 +26,14 @@ struct index_value {
 struct index_link {
     struct index_link *previous, *next;
     struct index_value *value;
-    struct kube_object *object;
+    struct store_entry *entry;
 };
 
 struct store_entry {
-    struct kube_object *object;
-    size_t link_count;
+    struct kube_object *object; /* one of these two */
+    struct json_packed *packed;
+    uint32_t link_count;
+    bool stale;
     struct index_link links[];
 };
 
@@ -38,7 +41,7 @@ struct store_entry {
 struct found_values {
     struct store_index *index;
     struct index_value **items;
-    size_t count;
+    size_t count, capacity;
 };
 
 static struct index_value *ensure_value(struct store_index *index, const char *text)
@@ -64,7 +67,7 @@ static void find_value(void *ctx, const char *text)
     struct found_values *found = ctx;
     if (!text)
         return;
-    ARRAY_GROW(found->items, found->count);
+    ARRAY_RESERVE(found->items, found->count, found->capacity);
     found->items[found->count++] = ensure_value(found->index, text);
 }
 
@@ -74,13 +77,16 @@ static struct store_entry *entry_new(struct store *s, struct kube_object *o)
     for (found.index = s->indexes; found.index; found.index = found.index->next)
         found.index->fn(o->json, find_value, &found);
     struct store_entry *entry = mem_alloc(sizeof *entry + found.count * sizeof(struct index_link));
-    entry->object = kube_object_ref(o);
+    if (o->packed)
+        entry->packed = json_packed_ref(o->packed);
+    else
+        entry->object = kube_object_ref(o);
     for (size_t i = 0; i < found.count; i++) {
         struct index_value *value = found.items[i];
-        if (value->last && value->last->object == o)
+        if (value->last && value->last->entry == entry)
             continue; /* the function gave the same value twice */
         struct index_link *link = &entry->links[entry->link_count++];
-        *link = (struct index_link){.previous = value->last, .value = value, .object = o};
+        *link = (struct index_link){.previous = value->last, .value = value, .entry = entry};
         *(value->last ? &value->last->next : &value->first) = link;
         value->last = link;
         value->count++;
@@ -100,11 +106,18 @@ static void count_down(struct index_value *value)
     free(strmap_remove(&value->index->values, value->text));
 }
 
-/* Returns the entry's reference to its object; NULL for NULL. */
-static struct kube_object *entry_free(struct store_entry *entry)
+/* A new reference; NULL for NULL. */
+static struct kube_object *object_of(const struct store_entry *entry)
 {
     if (!entry)
         return NULL;
+    return entry->packed ? kube_object_unpack(entry->packed) : kube_object_ref(entry->object);
+}
+
+static void entry_free(struct store_entry *entry)
+{
+    if (!entry)
+        return;
     for (size_t i = 0; i < entry->link_count; i++) {
         struct index_link *link = &entry->links[i];
         struct index_value *value = link->value;
@@ -115,9 +128,9 @@ static struct kube_object *entry_free(struct store_entry *entry)
         if (parent)
             count_down(parent);
     }
-    struct kube_object *o = entry->object;
+    kube_object_unref(entry->object);
+    json_packed_unref(entry->packed);
     free(entry);
-    return o;
 }
 
 static void index_namespace(const cJSON *object, void (*add)(void *, const char *), void *ctx)
@@ -137,23 +150,44 @@ void store_init(struct store *s)
     store_add_index(s, "namespace", index_namespace);
 }
 
-struct kube_object *store_find(const struct store *s, const char *key)
+struct kube_object *store_get(const struct store *s, const char *key)
 {
-    const struct store_entry *entry = strmap_get(&s->objects, key);
-    return entry ? entry->object : NULL;
+    return object_of(strmap_get(&s->objects, key));
 }
 
-struct kube_object *store_put(struct store *s, struct kube_object *o)
+void store_put(struct store *s, struct kube_object *o)
 {
     struct strmap_entry *at = strmap_at(&s->objects, o->key);
-    struct kube_object *old = entry_free(at->value);
+    entry_free(at->value);
     at->value = entry_new(s, o);
-    return old;
 }
 
 struct kube_object *store_remove(struct store *s, const char *key)
 {
-    return entry_free(strmap_remove(&s->objects, key));
+    struct store_entry *entry = strmap_remove(&s->objects, key);
+    struct kube_object *o = object_of(entry);
+    entry_free(entry);
+    return o;
+}
+
+void store_mark_all_stale(struct store *s)
+{
+    STRMAP_EACH (e, &s->objects)
+        ((struct store_entry *)e->value)->stale = true;
+}
+
+void store_confirm(struct store *s, const char *key)
+{
+    struct store_entry *entry = strmap_get(&s->objects, key);
+    if (entry)
+        entry->stale = false;
+}
+
+void store_stale_keys(const struct store *s, struct strmap *out)
+{
+    STRMAP_EACH (e, &s->objects)
+        if (((struct store_entry *)e->value)->stale)
+            strmap_add(out, e->key);
 }
 
 void store_list(const struct store *s, struct kube_object_list *out)
@@ -161,7 +195,7 @@ void store_list(const struct store *s, struct kube_object_list *out)
     out->items = mem_alloc((s->objects.count + 1) * sizeof(struct kube_object *));
     out->count = 0;
     STRMAP_EACH (e, &s->objects)
-        out->items[out->count++] = kube_object_ref(((struct store_entry *)e->value)->object);
+        out->items[out->count++] = object_of(e->value);
 }
 
 static const struct index_value *index_value_of(const struct store *s, const char *index,
@@ -173,14 +207,20 @@ static const struct index_value *index_value_of(const struct store *s, const cha
     return x ? strmap_get(&x->values, text) : NULL;
 }
 
-static void add_found(struct kube_object_list *out, struct kube_object *o)
+static void visit_group(const struct index_link *link, size_t count,
+                        const struct informer_group_filter *filter, struct kube_object_list *out)
 {
-    ARRAY_GROW(out->items, out->count);
-    out->items[out->count++] = kube_object_ref(o);
+    cleanup_object struct kube_object *sample = object_of(link->entry);
+    if ((filter->choose && !filter->choose(filter->ctx, sample->json, count)) || !out)
+        return;
+    for (size_t i = 0; i < count; i++, link = link->next) {
+        ARRAY_GROW(out->items, out->count);
+        out->items[out->count++] = i ? object_of(link->entry) : kube_object_ref(sample);
+    }
 }
 
 void store_by_index(const struct store *s, const char *index, const char *value,
-                    informer_group_fn *choose, void *ctx, struct kube_object_list *out)
+                    const struct informer_group_filter *filter, struct kube_object_list *out)
 {
     if (out)
         *out = (struct kube_object_list){0};
@@ -188,12 +228,11 @@ void store_by_index(const struct store *s, const char *index, const char *value,
     if (!found)
         return;
     for (const struct index_link *link = found->first; link; link = link->next)
-        if ((!choose || choose(ctx, link->object->json, 1)) && out)
-            add_found(out, link->object);
+        visit_group(link, 1, filter, out);
+    size_t name_at = strlen(value) + strlen(INFORMER_GROUP);
     for (const struct index_value *group = found->next; group != found; group = group->next)
-        if ((!choose || choose(ctx, group->first->object->json, group->count)) && out)
-            for (const struct index_link *link = group->first; link; link = link->next)
-                add_found(out, link->object);
+        if (!filter->by_name || filter->by_name(filter->ctx, group->text + name_at))
+            visit_group(group->first, group->count, filter, out);
 }
 
 size_t store_count_by_index(const struct store *s, const char *index, const char *value)
@@ -205,7 +244,7 @@ size_t store_count_by_index(const struct store *s, const char *index, const char
 void store_free(struct store *s)
 {
     STRMAP_EACH (e, &s->objects)
-        kube_object_unref(entry_free(e->value));
+        entry_free(e->value);
     strmap_clear(&s->objects, NULL);
     for (struct store_index *x; (x = s->indexes); free(x)) {
         s->indexes = x->next;

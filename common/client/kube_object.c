@@ -1,7 +1,26 @@
 #include "common/client/kube_object.h"
+#include <string.h>
 #include "common/json/json.h"
+#include "common/json/json_packed.h"
 #include "common/json/json_shared.h"
 #include "common/base/mem.h"
+
+static const char *text_member(const cJSON *object, const char *name)
+{
+    const char *text = json_map_str(object, name);
+    return text ? text : "";
+}
+
+static void read_identity(struct kube_object *o)
+{
+    const cJSON *metadata = json_get(o->json, "metadata");
+    o->ns = text_member(metadata, "namespace");
+    o->name = text_member(metadata, "name");
+    o->uid = text_member(metadata, "uid");
+    o->resource_version = text_member(metadata, "resourceVersion");
+    o->key = mem_realloc(NULL, strlen(o->ns) + strlen(o->name) + sizeof "/");
+    stpcpy(*o->ns ? stpcpy(stpcpy(o->key, o->ns), "/") : o->key, o->name);
+}
 
 static struct kube_object *wrap_object(cJSON *json, bool shared)
 {
@@ -12,12 +31,17 @@ static struct kube_object *wrap_object(cJSON *json, bool shared)
     o->json = shared ? json_shared_new(json) : json;
     if (shared)
         cJSON_Delete(json);
-    const cJSON *metadata = json_get(o->json, "metadata");
-    o->ns = json_str_or(metadata, "namespace", "");
-    o->name = json_str_or(metadata, "name", "");
-    o->uid = json_str_or(metadata, "uid", "");
-    o->resource_version = json_str_or(metadata, "resourceVersion", "");
-    o->key = *o->ns ? mem_printf("%s/%s", o->ns, o->name) : mem_strdup(o->name);
+    read_identity(o);
+    return o;
+}
+
+struct kube_object *kube_object_unpack(struct json_packed *packed)
+{
+    struct kube_object *o =
+        mem_realloc(NULL, sizeof *o + json_unpacked_nodes(packed) * sizeof(cJSON));
+    *o = (struct kube_object){.refs = 1, .packed = json_packed_ref(packed)};
+    o->json = json_unpack(packed, (cJSON *)(o + 1));
+    read_identity(o);
     return o;
 }
 
@@ -42,7 +66,9 @@ void kube_object_unref(struct kube_object *o)
 {
     if (!o || __atomic_sub_fetch(&o->refs, 1, __ATOMIC_ACQ_REL) > 0)
         return;
-    if (o->shared)
+    if (o->packed)
+        json_packed_unref(o->packed);
+    else if (o->shared)
         json_shared_free(o->json);
     else
         cJSON_Delete(o->json);

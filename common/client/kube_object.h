@@ -12,11 +12,14 @@ struct kube_object {
     const char *name; /* metadata.name */
     const char *uid;  /* metadata.uid */
     const char *resource_version;
-    cJSON *json; /* the object, with apiVersion and kind */
+    cJSON *json;                /* the object, with apiVersion and kind */
+    struct json_packed *packed; /* what json was unpacked from, or NULL */
 };
 struct kube_object *kube_object_new(cJSON *json_taken);
 /* The same in less memory, for who holds many: see json_shared.h. */
 struct kube_object *kube_object_new_shared(cJSON *json_taken);
+/* An object for reading a packed document (json_packed.h), of which it takes a new reference. */
+struct kube_object *kube_object_unpack(struct json_packed *packed);
 struct kube_object *kube_object_ref(struct kube_object *o); /* NULL for NULL */
 void kube_object_unref(struct kube_object *o);
 void kube_object_cleanup(struct kube_object **o);
@@ -38,8 +41,15 @@ void kube_object_list_clear(struct kube_object_list *l);
  * found by the value alone, and informer_by_group() can deal with a group at a time. The byte never
  * occurs in UTF-8. */
 #define INFORMER_GROUP "\xff"
-/* Gets one object of a group and the group's size; true selects the group. */
+/* Gets one object of a group, which is valid during the call, and the group's size; true selects
+ * the group. */
 typedef bool informer_group_fn(void *ctx, const cJSON *sample, size_t count);
+struct informer_group_filter {
+    /* False skips a group without reading any of its objects. NULL skips none. */
+    bool (*by_name)(void *ctx, const char *group);
+    informer_group_fn *choose; /* NULL selects all */
+    void *ctx;
+};
 
 /* Index values of an object: calls add(ctx, value) for each. */
 typedef void informer_index_fn(const cJSON *object, void (*add)(void *ctx, const char *value),

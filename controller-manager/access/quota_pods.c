@@ -2,12 +2,13 @@
 #include <pthread.h>
 #include "common/base/buf.h"
 #include "common/json/json.h"
+#include "common/json/json_shared.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
 #include "controller-manager/framework/objects.h"
 
 struct pod_class {
-    struct kube_object *sample;
+    cJSON *sample;
     size_t count;
 };
 
@@ -54,7 +55,7 @@ static void describe_class(const cJSON *pod, struct buf *text)
 static void free_class(void *value)
 {
     struct pod_class *class = value;
-    kube_object_unref(class->sample);
+    json_shared_free(class->sample);
     free(class);
 }
 
@@ -65,17 +66,21 @@ static void remove_pod(struct followed_namespace *ns, const char *name)
         free_class(strmap_remove(&ns->classes, entry->key));
 }
 
-static void add_pod(struct followed_namespace *ns, const struct kube_object *pod)
+/* An informer_group_fn for an index without groups. */
+static bool add_pod(void *followed, const cJSON *pod, size_t count)
 {
+    (void)count;
+    struct followed_namespace *ns = followed;
     cleanup_buf struct buf text = {0};
-    describe_class(pod->json, &text);
+    describe_class(pod, &text);
     struct strmap_entry *entry = strmap_at(&ns->classes, buf_str(&text));
     if (!entry->value) {
-        struct pod_class class = {.sample = kube_object_ref((struct kube_object *)pod)};
+        struct pod_class class = {.sample = json_shared_new(pod)};
         entry->value = mem_dup(&class, sizeof class);
     }
     ((struct pod_class *)entry->value)->count++;
-    strmap_put(&ns->pods, pod->name, entry);
+    strmap_put(&ns->pods, meta_name(pod), entry);
+    return false;
 }
 
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -89,7 +94,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
     if (ns)
         remove_pod(ns, pod->name);
     if (ns && new_object)
-        add_pod(ns, new_object);
+        add_pod(ns, new_object->json, 1);
     pthread_mutex_unlock(&q->lock);
 }
 
@@ -125,15 +130,12 @@ void quota_pods_each_class(struct quota_pods *q, const char *ns,
     pthread_mutex_lock(&q->lock);
     struct strmap_entry *followed = strmap_at(&q->namespaces, ns);
     if (!followed->value) {
-        cleanup_objects struct kube_object_list pods = {0};
         followed->value = mem_alloc(sizeof(struct followed_namespace));
-        informer_by_index(q->pods, "namespace", ns, &pods);
-        for (size_t i = 0; i < pods.count; i++)
-            add_pod(followed->value, pods.items[i]);
+        informer_by_group(q->pods, "namespace", ns, add_pod, followed->value, NULL);
     }
     STRMAP_EACH (entry, &((struct followed_namespace *)followed->value)->classes) {
         const struct pod_class *class = entry->value;
-        fn(ctx, class->sample->json, class->count);
+        fn(ctx, class->sample, class->count);
     }
     pthread_mutex_unlock(&q->lock);
 }

@@ -43,17 +43,35 @@ static bool remove_pod(struct controller *c, const struct kube_object *pod, cons
     return false;
 }
 
+/* There may be too many to hold as objects. */
+struct terminated_pods {
+    struct terminated_pod {
+        char *key;
+        int64_t created;
+        bool evicted;
+    } *items;
+    size_t count;
+};
+
+static bool note_terminated(void *ctx, const cJSON *pod, size_t count)
+{
+    struct terminated_pods *pods = ctx;
+    (void)count;
+    ARRAY_GROW(pods->items, pods->count);
+    pods->items[pods->count++] =
+        (struct terminated_pod){.key = mem_printf("%s/%s", meta_ns(pod), meta_name(pod)),
+                                .created = meta_created(pod),
+                                .evicted = !strcmp(json_str_or(pod, "status.reason", ""), "Evicted")};
+    return false;
+}
+
 /* Evicted pods first, then by age. */
 static int compare_age(const void *pa, const void *pb)
 {
-    const struct kube_object *a = *(struct kube_object *const *)pa,
-                             *b = *(struct kube_object *const *)pb;
-    bool evicted_a = strcmp(json_str_or(a->json, "status.reason", ""), "Evicted") == 0;
-    bool evicted_b = strcmp(json_str_or(b->json, "status.reason", ""), "Evicted") == 0;
-    if (evicted_a != evicted_b)
-        return evicted_a ? -1 : 1;
-    int64_t ta = meta_created(a->json), tb = meta_created(b->json);
-    return ta != tb ? (ta < tb ? -1 : 1) : strcmp(a->key, b->key);
+    const struct terminated_pod *a = pa, *b = pb;
+    if (a->evicted != b->evicted)
+        return a->evicted ? -1 : 1;
+    return a->created != b->created ? (a->created < b->created ? -1 : 1) : strcmp(a->key, b->key);
 }
 
 static void collect_terminated(struct controller *c)
@@ -62,11 +80,18 @@ static void collect_terminated(struct controller *c)
     int64_t threshold = manager_config(c->manager)->terminated_pod_gc_threshold;
     if (threshold <= 0 || (int64_t)informer_count_by_index(s->pods, END_INDEX, "terminal") <= threshold)
         return;
-    cleanup_objects struct kube_object_list pods = {0};
-    informer_by_index(s->pods, END_INDEX, "terminal", &pods);
-    array_sort(pods.items, pods.count, sizeof(struct kube_object *), compare_age);
-    for (size_t i = 0; i + (size_t)threshold < pods.count && !manager_stopping(c->manager); i++)
-        remove_pod(c, pods.items[i], NULL);
+    struct terminated_pods pods = {0};
+    informer_by_group(s->pods, END_INDEX, "terminal", note_terminated, &pods, NULL);
+    array_sort(pods.items, pods.count, sizeof *pods.items, compare_age);
+    for (size_t i = 0; i + (size_t)threshold < pods.count && !manager_stopping(c->manager); i++) {
+        cleanup_object struct kube_object *pod = informer_get(s->pods, pods.items[i].key);
+        /* A new pod may have taken the name. */
+        if (pod && pod_terminal(pod->json) && meta_created(pod->json) == pods.items[i].created)
+            remove_pod(c, pod, NULL);
+    }
+    for (size_t i = 0; i < pods.count; i++)
+        free(pods.items[i].key);
+    free(pods.items);
 }
 
 static bool out_of_service(const cJSON *node)
@@ -80,18 +105,24 @@ static bool out_of_service(const cJSON *node)
     return false;
 }
 
+static bool has_no_kubelet(void *nodes, const cJSON *pod, size_t count)
+{
+    (void)count;
+    const char *node_name = json_str_or(pod, "spec.nodeName", "");
+    cleanup_object struct kube_object *node = informer_get(nodes, node_name);
+    return !*node_name || (node && out_of_service(node->json));
+}
+
 static void collect_deleting(struct controller *c)
 {
     struct pod_gc *s = c->state;
     cleanup_objects struct kube_object_list pods = {0};
-    informer_by_index(s->pods, END_INDEX, "deleting", &pods);
+    informer_by_group(s->pods, END_INDEX, "deleting", has_no_kubelet, s->nodes, &pods);
     for (size_t i = 0; i < pods.count && !manager_stopping(c->manager); i++) {
-        const char *node_name = json_str_or(pods.items[i]->json, "spec.nodeName", "");
-        cleanup_object struct kube_object *node = informer_get(s->nodes, node_name);
-        if (!*node_name)
-            remove_pod(c, pods.items[i], NULL);
-        else if (node && out_of_service(node->json))
-            remove_pod(c, pods.items[i], "PodGC: node is out-of-service");
+        const cJSON *pod = pods.items[i]->json;
+        bool scheduled = *json_str_or(pod, "spec.nodeName", "");
+        if (has_no_kubelet(s->nodes, pod, 1)) /* the node may have come back since */
+            remove_pod(c, pods.items[i], scheduled ? "PodGC: node is out-of-service" : NULL);
     }
 }
 

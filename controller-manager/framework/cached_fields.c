@@ -2,6 +2,7 @@
 #include "common/json/json.h"
 #include "common/base/text.h"
 #include "controller-manager/framework/objects.h"
+#include "controller-manager/framework/pod_index.h"
 
 #define CONTAINER(list) list ".name " list ".ports " list ".resources " list ".restartPolicy "
 #define CONTAINER_STATUS(list)                                                                     \
@@ -60,13 +61,35 @@ static void strip_pod(cJSON *pod)
         json_remove(status, "podIPs");
 }
 
+/* StatefulSets hold references to their pods, and Jobs read their unfinished ones in every sync, so
+ * those stay trees. */
+static const char *family_of_pod(const cJSON *pod)
+{
+    const cJSON *owner = controller_ref(pod);
+    const char *kind = json_str_or(owner, "kind", "");
+    if (same_text(kind, "StatefulSet") || (same_text(kind, "Job") && !pod_retired(pod)))
+        return NULL;
+    /* Many Jobs have only one pod. */
+    return same_text(kind, "Job") ? "" : json_str_or(owner, "uid", "");
+}
+
+static const char *one_family(const cJSON *object)
+{
+    (void)object;
+    return "";
+}
+
 void choose_cached_fields(struct informer_options *options)
 {
+    /* There are many of these, and controllers read only a few at a time. */
+    if (one_of(options->resource, "deployments,replicasets,endpoints,endpointslices,leases"))
+        options->packed_family = one_family;
     if (strcmp(options->api_version, "v1") != 0)
         return;
     if (!strcmp(options->resource, "pods")) {
         options->fields = pod_fields;
         options->strip = strip_pod;
+        options->packed_family = family_of_pod;
     } else if (!strcmp(options->resource, "nodes")) {
         options->fields = node_fields;
     }

@@ -4,5 +4,5 @@
 #pragma once
 #include "common/client/informer.h"
 
-/* Sets `fields` and `strip` for the options' resource. */
+/* Sets `fields`, `strip` and `packed_family` for the options' resource. */
 void choose_cached_fields(struct informer_options *options);

@@ -17,6 +17,10 @@ bool pod_retired(const cJSON *pod);
 
 /* POD_LABELS_INDEX: groups by namespace. */
 void index_pod_labels(const cJSON *pod, void (*add)(void *, const char *), void *ctx);
+/* Calls `visit` for each group that the selector matches, with one pod and the group's size. */
+typedef void pod_group_fn(void *ctx, const cJSON *sample, size_t count);
+void pods_visit_selected(struct informer *pods, const char *ns,
+                         const struct label_selector *selector, pod_group_fn *visit, void *ctx);
 void pods_selected(struct informer *pods, const char *ns, const struct label_selector *selector,
                    struct kube_object_list *out);
 /* How many of those are ready and not being deleted. */

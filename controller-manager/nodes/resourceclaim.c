@@ -386,6 +386,12 @@ static void on_claim(void *userdata, enum informer_event event, const struct kub
         enqueue(userdata, POD_KEY, claim->ns, json_str_or(ref, "name", ""));
 }
 
+static void index_claiming(const cJSON *pod, void (*add)(void *, const char *), void *ctx)
+{
+    if (json_path(pod, "spec.resourceClaims"))
+        add(ctx, meta_ns(pod));
+}
+
 /* Pods may have waited for it. */
 static void on_template(void *userdata, enum informer_event event, const struct kube_object *old,
                         const struct kube_object *new_object)
@@ -396,10 +402,9 @@ static void on_template(void *userdata, enum informer_event event, const struct 
     if (event == INFORMER_DELETED)
         return;
     cleanup_objects struct kube_object_list pods = {0};
-    informer_by_index(s->pods, "namespace", new_object->ns, &pods);
+    informer_by_index(s->pods, "claiming", new_object->ns, &pods);
     for (size_t i = 0; i < pods.count; i++)
-        if (json_path(pods.items[i]->json, "spec.resourceClaims"))
-            enqueue(c, POD_KEY, pods.items[i]->ns, pods.items[i]->name);
+        enqueue(c, POD_KEY, pods.items[i]->ns, pods.items[i]->name);
 }
 
 static void setup_resource_claims(struct controller *c)
@@ -410,6 +415,7 @@ static void setup_resource_claims(struct controller *c)
     s->pods = manager_informer(c->manager, "v1", "pods");
     s->claims = manager_informer(c->manager, API, CLAIMS);
     s->templates = manager_informer(c->manager, API, "resourceclaimtemplates");
+    manager_index(c->manager, s->pods, "claiming", index_claiming);
     informer_add_handler(s->pods, on_pod, c);
     informer_add_handler(s->claims, on_claim, c);
     informer_add_handler(s->templates, on_template, c);

@@ -14,6 +14,7 @@
 #include "controller-manager/services/servicelb_ports.h"
 
 #define QUEUE_KEY     "load-balancers"
+#define SERVICE_INDEX "service-of-any-manager"
 #define EXCLUDE_LABEL "node.kubernetes.io/exclude-from-external-load-balancers"
 
 /* Events expire, and a Service that is still pending must keep saying why. */
@@ -44,15 +45,20 @@ static const char *service_of_slice(const cJSON *slice)
     return json_map_str(meta_labels(slice), "kubernetes.io/service-name");
 }
 
+static void index_service(const cJSON *slice, void (*add)(void *, const char *), void *ctx)
+{
+    const char *name = service_of_slice(slice);
+    cleanup_free char *key = name ? mem_printf("%s/%s", meta_ns(slice), name) : NULL;
+    if (key)
+        add(ctx, key);
+}
+
 static void find_nodes_with_endpoints(struct node_lb *s, const struct kube_object *service,
                                       struct strmap *names)
 {
     cleanup_objects struct kube_object_list slices = {0};
-    informer_by_index(s->slices, "namespace", service->ns, &slices);
+    informer_by_index(s->slices, SERVICE_INDEX, service->key, &slices);
     for (size_t i = 0; i < slices.count; i++) {
-        const char *owner = service_of_slice(slices.items[i]->json);
-        if (!owner || strcmp(owner, service->name) != 0)
-            continue;
         const cJSON *endpoint;
         cJSON_ArrayForEach (endpoint, json_get(slices.items[i]->json, "endpoints"))
             if (json_bool(endpoint, "conditions.ready", true) && json_str(endpoint, "nodeName"))
@@ -270,6 +276,7 @@ static void setup_node_lb(struct controller *c)
     s->services = manager_informer(c->manager, "v1", "services");
     s->nodes = manager_informer(c->manager, "v1", "nodes");
     s->slices = manager_informer(c->manager, "discovery.k8s.io/v1", "endpointslices");
+    manager_index(c->manager, s->slices, SERVICE_INDEX, index_service);
     informer_add_handler(s->services, on_service, c);
     informer_add_handler(s->nodes, on_node, c);
     informer_add_handler(s->slices, on_slice, c);

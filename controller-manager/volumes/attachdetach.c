@@ -20,6 +20,7 @@
 #include "controller-manager/framework/requests.h"
 
 #define NODE_INDEX     "node"
+#define USERS_INDEX    "node-with-claims"
 #define CLAIM_INDEX    "claim"
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
 
@@ -111,7 +112,7 @@ static void add_wish(void *ctx, const char *claim_key)
 static void collect_wishes(struct attach *a, const char *node, struct wishes *out)
 {
     cleanup_objects struct kube_object_list pods = {0};
-    informer_by_index(a->pods, NODE_INDEX, node, &pods);
+    informer_by_index(a->pods, USERS_INDEX, node, &pods);
     for (size_t i = 0; i < pods.count; i++) {
         struct collect c = {.a = a, .node = node, .pod = pods.items[i], .out = out};
         if (!has_ended(pods.items[i]->json))
@@ -395,16 +396,25 @@ static bool sync_node_attachments(struct controller *c, const char *key, struct 
 
 /* --- what brings us here --- */
 
+static bool uses_claims(const cJSON *pod)
+{
+    const cJSON *v;
+    cJSON_ArrayForEach (v, json_path(pod, "spec.volumes"))
+        if (json_get(v, "persistentVolumeClaim") || json_get(v, "ephemeral"))
+            return true;
+    return false;
+}
+
+static void index_claim_users(const cJSON *pod, void (*add)(void *, const char *), void *ctx)
+{
+    if (uses_claims(pod))
+        informer_index_node_name(pod, add, ctx);
+}
+
 static void enqueue_node_of(struct controller *c, const struct kube_object *o)
 {
     const char *node = json_str_or(o->json, "spec.nodeName", "");
-    const cJSON *v;
-    bool claims = false;
-    cJSON_ArrayForEach(v, json_path(o->json, "spec.volumes"))
-    {
-        claims |= json_get(v, "persistentVolumeClaim") || json_get(v, "ephemeral");
-    }
-    if (*node && claims)
+    if (*node && uses_claims(o->json))
         workqueue_add(c->queue, node);
 }
 
@@ -502,7 +512,7 @@ static void setup_attach_detach(struct controller *c)
     a->volumes = manager_informer(c->manager, "v1", "persistentvolumes");
     a->drivers = manager_informer(c->manager, "storage.k8s.io/v1", "csidrivers");
     a->attachments = manager_informer(c->manager, "storage.k8s.io/v1", "volumeattachments");
-    manager_index(c->manager, a->pods, NODE_INDEX, informer_index_node_name);
+    manager_index(c->manager, a->pods, USERS_INDEX, index_claim_users);
     manager_index(c->manager, a->pods, CLAIM_INDEX, index_pod_claims);
     manager_index(c->manager, a->attachments, NODE_INDEX, informer_index_node_name);
     manager_index(c->manager, a->attachments, "volume", index_volume);

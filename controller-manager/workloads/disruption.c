@@ -154,11 +154,9 @@ static bool is_healthy(const cJSON *pod)
     return !meta_deleting(pod) && pod_ready(pod);
 }
 
-static bool count_group(void *selected, const cJSON *pod, size_t count)
+static void count_group(void *selected, const cJSON *pod, size_t count)
 {
     struct selected *pods = selected;
-    if (!label_selector_matches(pods->selector, meta_labels(pod)))
-        return false;
     pods->count += (int64_t)count;
     pods->healthy += is_healthy(pod) ? (int64_t)count : 0;
     const char *controller = controller_uid(pod);
@@ -169,7 +167,6 @@ static bool count_group(void *selected, const cJSON *pod, size_t count)
         json_set(copy, "metadata", json_dup(json_get(pod, "metadata")));
         strmap_put(&pods->controllers, controller, copy);
     }
-    return false;
 }
 
 /* The pod of that name, if the budget selects it and it is not being deleted. */
@@ -223,7 +220,7 @@ static cJSON *find_pods(struct disruption *d, const cJSON *budget, struct select
         return cJSON_CreateObject();
     cleanup_strmap struct strmap ready = {0};
     cJSON *disrupted = still_disrupted(d, budget, pods, &ready, again);
-    informer_by_group(d->pods, POD_LABELS_INDEX, meta_ns(budget), count_group, pods, NULL);
+    pods_visit_selected(d->pods, meta_ns(budget), pods->selector, count_group, pods);
     for (const cJSON *name = disrupted->child; name; name = name->next) {
         cleanup_object struct kube_object *pod = remaining_pod(d, budget, pods, name->string);
         if (pods->healthy && (strmap_has(&ready, name->string) || (pod && pod_ready(pod->json))))

@@ -3,6 +3,7 @@
  * read already; all of its updates can be repeated without harm. */
 #include "controller-manager/workloads/large_sets.h"
 #include <pthread.h>
+#include <string.h>
 #include "common/linux/clock_jump.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -155,7 +156,9 @@ bool large_sets_take_victims(struct large_sets *sets, const char *set_uid, size_
     while (now_ms < set->order_expires_ms && out->count < count && set->order.count) {
         cleanup_object struct kube_object *pod = set->order.items[--set->order.count];
         cleanup_object struct kube_object *current = informer_get(sets->pods, pod->key);
-        if (current == pod) /* otherwise it has ended, or left the set */
+        /* A pod that has changed has ended, or left the set. */
+        if (current && !strcmp(current->resource_version, pod->resource_version) &&
+            !strcmp(current->uid, pod->uid))
             object_list_add(out, pod);
     }
     bool enough = out->count == count;

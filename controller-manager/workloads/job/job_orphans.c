@@ -40,6 +40,13 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         workqueue_add(c->queue, new_object->key);
 }
 
+static bool may_have_finalizer(void *ctx, const cJSON *pod, size_t count)
+{
+    (void)ctx;
+    (void)count;
+    return !pod_retired(pod);
+}
+
 static void on_job(void *userdata, enum informer_event event, const struct kube_object *old,
                    const struct kube_object *new_object)
 {
@@ -48,7 +55,8 @@ static void on_job(void *userdata, enum informer_event event, const struct kube_
     if (event != INFORMER_DELETED && !job_finished(new_object->json))
         return;
     cleanup_objects struct kube_object_list pods = {0};
-    informer_by_index(s->pods, "controller", new_object ? new_object->uid : old->uid, &pods);
+    informer_by_group(s->pods, "controller", new_object ? new_object->uid : old->uid,
+                      may_have_finalizer, NULL, &pods);
     for (size_t i = 0; i < pods.count; i++)
         if (meta_has_finalizer(pods.items[i]->json, JOB_TRACKING))
             workqueue_add(c->queue, pods.items[i]->key);
