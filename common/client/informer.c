@@ -42,6 +42,7 @@ struct handler {
     struct handler *next;
     informer_handler *fn;
     void *userdata;
+    bool skips_first_list;
 };
 
 struct informer {
@@ -112,14 +113,22 @@ struct informer *informer_new(const struct informer_options *o)
     return i;
 }
 
-void informer_add_handler(struct informer *i, informer_handler *fn, void *userdata)
+static void append_handler(struct informer *i, struct handler handler)
 {
     struct handler **at = &i->handlers;
     while (*at)
         at = &(*at)->next;
-    *at = mem_alloc(sizeof(**at));
-    (*at)->fn = fn;
-    (*at)->userdata = userdata;
+    *at = mem_dup(&handler, sizeof handler);
+}
+
+void informer_add_handler(struct informer *i, informer_handler *fn, void *userdata)
+{
+    append_handler(i, (struct handler){.fn = fn, .userdata = userdata});
+}
+
+void informer_add_change_handler(struct informer *i, informer_handler *fn, void *userdata)
+{
+    append_handler(i, (struct handler){.fn = fn, .userdata = userdata, .skips_first_list = true});
 }
 
 void informer_add_index(struct informer *i, const char *index_name, informer_index_fn *fn)
@@ -132,7 +141,8 @@ static void notify(struct informer *i, enum informer_event event, const struct k
 {
     span_set_delivered((new_object ? new_object : old)->resource_version);
     for (struct handler *h = i->handlers; h; h = h->next)
-        h->fn(h->userdata, event, old, new_object);
+        if (!h->skips_first_list || informer_synced(i))
+            h->fn(h->userdata, event, old, new_object);
     span_set_delivered(NULL);
 }
 

@@ -48,7 +48,7 @@ struct informer_options {
     /* Objects keep what is equal in them once (json_shared.h): for who holds all pods of a cluster.
      */
     bool shares_json;
-    /* With shares_json: objects for which this returns a family are stored packed (json_packed.h).
+    /* Objects for which this returns a family are stored packed (json_packed.h).
      * Each lookup then builds a new kube_object, so do not compare their addresses, and do not hold
      * many for long. NULL: none is packed. */
     const char *(*packed_family)(const cJSON *object);
@@ -70,6 +70,9 @@ struct informer_options {
 struct informer *informer_new(const struct informer_options *o); /* strings are copied */
 /* Before informer_start only. Any number of handlers. */
 void informer_add_handler(struct informer *i, informer_handler *h, void *userdata);
+/* The same for a handler that is not called until the informer has synced: for a user that reads
+ * the whole state after that anyway. */
+void informer_add_change_handler(struct informer *i, informer_handler *h, void *userdata);
 /* Before informer_start only. Index "namespace" always exists. */
 void informer_add_index(struct informer *i, const char *index_name, informer_index_fn *fn);
 void informer_start(struct informer *i);

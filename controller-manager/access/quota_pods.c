@@ -103,7 +103,7 @@ struct quota_pods *quota_pods_new(struct informer *pods)
     struct quota_pods *q = mem_alloc(sizeof *q);
     q->pods = pods;
     pthread_mutex_init(&q->lock, NULL);
-    informer_add_handler(pods, on_pod, q);
+    informer_add_change_handler(pods, on_pod, q);
     return q;
 }
 

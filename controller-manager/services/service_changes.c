@@ -97,7 +97,7 @@ void service_changes_init(struct service_changes *changes, struct controller *c)
     pthread_mutex_init(&changes->lock, NULL);
     manager_index(c->manager, changes->services, SELECTOR_INDEX, index_selector);
     manager_index(c->manager, pods, POD_LABELS_INDEX, index_pod_labels);
-    informer_add_handler(pods, on_pod, changes);
+    informer_add_change_handler(pods, on_pod, changes);
 }
 
 void service_changes_clear(struct service_changes *changes)

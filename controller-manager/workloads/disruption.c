@@ -388,7 +388,7 @@ static void setup_disruption_budgets(struct controller *c)
     manager_index(c->manager, d->pods, POD_LABELS_INDEX, index_pod_labels);
     manager_index(c->manager, d->budgets, SELECTOR_INDEX, index_selector);
     informer_add_handler(d->budgets, controller_enqueue_object, c);
-    informer_add_handler(d->pods, on_pod, c);
+    informer_add_change_handler(d->pods, on_pod, c);
     informer_add_handler(d->deployments, on_scaled, c);
 }
 

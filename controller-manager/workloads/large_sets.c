@@ -90,7 +90,7 @@ struct large_sets *large_sets_new(struct informer *pods)
     struct large_sets *sets = mem_alloc(sizeof *sets);
     sets->pods = pods;
     pthread_mutex_init(&sets->lock, NULL);
-    informer_add_handler(pods, on_pod, sets);
+    informer_add_change_handler(pods, on_pod, sets);
     return sets;
 }
 

@@ -362,7 +362,7 @@ static void setup_kind(struct controller *c, const struct replicas_kind *kind)
     manager_index(c->manager, r->pods, "controller", index_controller);
     r->large = large_sets_new(r->pods);
     informer_add_handler(r->sets, on_set, c);
-    informer_add_handler(r->pods, on_pod, c);
+    informer_add_change_handler(r->pods, on_pod, c);
 }
 
 static void setup_replicasets(struct controller *c)

@@ -290,7 +290,7 @@ static void setup_daemonsets(struct controller *c)
     manager_index(c->manager, s->sets, SELECTOR_INDEX, index_selector);
     s->progress = daemon_progress_new(c);
     informer_add_handler(s->sets, on_set, c);
-    informer_add_handler(s->pods, on_pod, c);
+    informer_add_change_handler(s->pods, on_pod, c);
     informer_add_handler(s->nodes, on_node, c);
     history_init(&s->history, c, "DaemonSet", "daemonsets", DAEMON_HASH_LABEL);
 }

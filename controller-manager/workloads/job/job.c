@@ -468,7 +468,7 @@ static void setup_jobs(struct controller *c)
     manager_index(c->manager, s->pods, "controller", index_controller);
     manager_index(c->manager, s->jobs, SELECTOR_INDEX, index_selector);
     informer_add_handler(s->jobs, on_job, c);
-    informer_add_handler(s->pods, on_pod, c);
+    informer_add_change_handler(s->pods, on_pod, c);
 }
 
 static void free_jobs(struct controller *c)

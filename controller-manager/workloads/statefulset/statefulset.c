@@ -543,7 +543,7 @@ static void setup_statefulsets(struct controller *c)
     s->claims = manager_informer(c->manager, "v1", "persistentvolumeclaims");
     manager_index(c->manager, s->pods, "controller", index_controller);
     informer_add_handler(s->sets, on_set, c);
-    informer_add_handler(s->pods, on_pod, c);
+    informer_add_change_handler(s->pods, on_pod, c);
     informer_add_handler(s->claims, on_claim, c);
     history_init(&s->history, c, "StatefulSet", "statefulsets", "controller.kubernetes.io/hash");
 }

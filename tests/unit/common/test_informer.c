@@ -26,9 +26,16 @@ static void on_event(void *userdata, enum informer_event event, const struct kub
     atomic_fetch_add(&r->events, 1);
 }
 
+/* Packed objects and trees are mixed, and an object changes its form with its version. */
+static const char *family_if_odd(const cJSON *object)
+{
+    return atoi(json_str_or(object, "metadata.resourceVersion", "0")) % 2 ? "" : NULL;
+}
+
 static struct informer *start(struct kube_client *c, struct record *r, const char *ns)
 {
     struct informer_options o = {.client = c, .api_version = "v1", .resource = "pods", .ns = ns};
+    o.packed_family = family_if_odd;
     struct informer *i = informer_new(&o);
     memset(r, 0, sizeof(*r));
     pthread_mutex_init(&r->lock, NULL);
@@ -102,6 +109,22 @@ START_TEST(list_and_watch)
     ck_assert_uint_eq(x.count, 1);
     ck_assert_uint_eq(all.count, 1);
     fake_eventually(informer_resource_version(i) == 104);
+    end(a, c, i, &r);
+}
+END_TEST
+
+START_TEST(a_change_handler_skips_only_the_first_list)
+{
+    struct fake_api *a = fake_api_new();
+    struct kube_client *c = fake_client(a);
+    struct informer *i = informer_new(&(struct informer_options){.client = c, .api_version = "v1", .resource = "pods"});
+    struct record r = {.informer = i, .lock = PTHREAD_MUTEX_INITIALIZER};
+    fake_add(a, "v1/pods", POD("x", "a"));
+    informer_add_change_handler(i, on_event, &r);
+    informer_start(i);
+    ck_assert(informer_wait_synced(i));
+    fake_add(a, "v1/pods", POD("x", "b"));
+    EXPECT_LOG(&r, 1, "+x/b ");
     end(a, c, i, &r);
 }
 END_TEST
@@ -431,6 +454,7 @@ int main(void)
     TCase *t = tcase_create("informer");
     tcase_set_timeout(t, 60);
     tcase_add_test(t, list_and_watch);
+    tcase_add_test(t, a_change_handler_skips_only_the_first_list);
     tcase_add_test(t, resumes_after_disconnect);
     tcase_add_test(t, lists_again_on_410);
     tcase_add_test(t, a_feed_reports_what_a_new_list_lacks);
