@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
+#include "common/json/json_arena.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/pace.h"
@@ -247,6 +248,17 @@ void controller_batch_after_write(struct controller *c, const char *key, int64_t
     workqueue_hold(c->queue, key, WRITE_TIMES * (time_monotonic_ms() - began_ms));
 }
 
+/* A sync builds what it wants and compares it with what is there. From malloc, those short-lived
+ * nodes would be scattered over the holes between cached objects. The arena is used until the first
+ * response has been read. */
+static bool reconcile(struct controller *c, const char *key, struct error **err)
+{
+    json_arena_enter();
+    bool done = c->type->reconcile(c, key, err);
+    json_arena_leave();
+    return done;
+}
+
 /* Objects that cannot be read may still exist, so a controller must not act on their absence. */
 static void wait_for_resources(const struct controller *c)
 {
@@ -271,7 +283,7 @@ static void *run_worker(void *p)
         struct pace pace = pace_begin();
         if (manager_stopping(c->manager)) {
             /* nothing more is begun */
-        } else if (c->type->reconcile(c, key, &e)) {
+        } else if (reconcile(c, key, &e)) {
             workqueue_forget(c->queue, key);
         } else {
             /* Conflicts are daily business: the cache was a little behind. */

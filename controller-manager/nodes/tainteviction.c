@@ -181,7 +181,7 @@ static void setup_taint_eviction(struct controller *c)
     s->pods = manager_informer(c->manager, "v1", "pods");
     manager_index(c->manager, s->pods, "node", informer_index_node_name);
     informer_add_handler(s->nodes, on_node, c);
-    informer_add_handler(s->pods, on_pod, c);
+    informer_add_change_handler(s->pods, on_pod, c);
 }
 
 static void free_taint_eviction(struct controller *c)

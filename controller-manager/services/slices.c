@@ -29,8 +29,11 @@ struct port_group {
 static char *endpoint_identity(const cJSON *endpoint)
 {
     const cJSON *address = cJSON_GetArrayItem(json_get(endpoint, "addresses"), 0);
-    return mem_printf("%s|%s", cJSON_IsString(address) ? address->valuestring : "",
-                      json_str_or(endpoint, "targetRef.uid", ""));
+    struct buf identity = {0};
+    buf_adds(&identity, cJSON_IsString(address) ? address->valuestring : "");
+    buf_addc(&identity, '|');
+    buf_adds(&identity, json_str_or(endpoint, "targetRef.uid", ""));
+    return buf_take(&identity);
 }
 
 static char *ports_key(const cJSON *ports)
@@ -182,8 +185,10 @@ struct slice_plan slices_plan(const cJSON *const *existing, size_t existing_coun
 {
     struct slice_plan plan = {0};
     struct strmap groups = {0};
+    struct port_group *last = NULL;
     for (size_t i = 0; i < wanted_count; i++) {
-        struct port_group *g = group_of(&groups, wanted[i].ports);
+        bool same_ports = last && json_equal(last->ports, wanted[i].ports);
+        struct port_group *g = last = same_ports ? last : group_of(&groups, wanted[i].ports);
         cleanup_free char *identity = endpoint_identity(wanted[i].endpoint);
         if (strmap_get(&g->wanted, identity))
             continue;

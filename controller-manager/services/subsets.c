@@ -11,6 +11,7 @@
 
 struct subset_address {
     const cJSON *address;
+    const char *ip;
     bool ready;
     const cJSON **ports;
     size_t port_count;
@@ -34,8 +35,16 @@ static int compare_addresses(const void *pa, const void *pb)
     const struct subset_address *a = pa, *b = pb;
     int c = strcmp(a->port_set, b->port_set);
     if (!c)
-        c = strcmp(json_str_or(a->address, "ip", ""), json_str_or(b->address, "ip", ""));
+        c = strcmp(a->ip, b->ip);
     return c ? c : strcmp(a->identity, b->identity);
+}
+
+static bool have_same_ports(const struct subset_address *a, const struct subset_address *b)
+{
+    bool same = a->port_count == b->port_count;
+    for (size_t i = 0; same && i < a->port_count; i++)
+        same = json_equal(a->ports[i], b->ports[i]);
+    return same;
 }
 
 cJSON *subsets_pack(const struct subset_entry *entries, size_t count)
@@ -51,7 +60,8 @@ cJSON *subsets_pack(const struct subset_entry *entries, size_t count)
         size_t at = (size_t)(uintptr_t)strmap_get(&by_identity, identity);
         if (!at) {
             addresses[n] = (struct subset_address){
-                .address = e->address, .ready = e->ready, .identity = mem_strdup(identity)};
+                .address = e->address, .ip = json_str_or(e->address, "ip", ""), .ready = e->ready,
+                .identity = mem_strdup(identity)};
             at = ++n;
             strmap_put(&by_identity, identity, (void *)(uintptr_t)at);
         }
@@ -72,6 +82,10 @@ cJSON *subsets_pack(const struct subset_entry *entries, size_t count)
             if (!p || !json_equal(a->ports[p], a->ports[p - 1]))
                 a->ports[kept++] = a->ports[p];
         a->port_count = kept;
+        if (i && have_same_ports(a, a - 1)) {
+            a->port_set = mem_strdup(a[-1].port_set);
+            continue;
+        }
         for (size_t p = 0; p < kept; p++) {
             cleanup_free char *text = json_canonical_text(a->ports[p]);
             buf_adds(&b, text);
