@@ -21,6 +21,8 @@ enum { CLOCK_CHECK_MS = 10000 };
 
 struct entry {
     struct entry *next;          /* in the queue of ready keys */
+    struct entry **link;         /* what points to it there */
+    bool in_backlog;
     bool queued, working, dirty; /* dirty: added while being worked on */
     int failures;
     int64_t due_ms; /* when delayed; 0: not delayed */
@@ -37,6 +39,7 @@ struct workqueue {
     pthread_cond_t ready;
     struct strmap entries;
     struct entry *head, **tail;
+    struct entry *backlog; /* the ready keys from this one on; NULL: none */
     int depth;
     struct heap delayed; /* earliest first */
     struct strmap holds; /* key -> until when, in monotonic ms */
@@ -163,12 +166,36 @@ static void metric_depth(struct workqueue *q)
     metric_set(q->depth_metric, q->name, q->depth);
 }
 
+static void leave_backlog(struct workqueue *q, struct entry *e)
+{
+    e->in_backlog = false;
+    if (q->backlog == e)
+        q->backlog = e->next;
+}
+
+/* For each key that overtakes the backlog, one of the backlog can no longer be overtaken. */
+static void link_ready(struct workqueue *q, struct entry *e)
+{
+    struct entry ***next_link = q->backlog ? &q->backlog->link : &q->tail;
+    e->next = q->backlog;
+    e->link = *next_link;
+    *e->link = e;
+    *next_link = &e->next;
+    if (q->backlog)
+        leave_backlog(q, q->backlog);
+}
+
+static void unlink_ready(struct workqueue *q, struct entry *e)
+{
+    leave_backlog(q, e);
+    *e->link = e->next;
+    *(e->next ? &e->next->link : &q->tail) = e->link;
+}
+
 static void push_ready(struct workqueue *q, struct entry *e)
 {
     e->queued = true;
-    e->next = NULL;
-    *q->tail = e;
-    q->tail = &e->next;
+    link_ready(q, e);
     q->depth++;
     e->since = monotonic_seconds();
     metric_depth(q);
@@ -188,6 +215,10 @@ static void push_unless_held(struct workqueue *q, struct entry *e)
 
 static void add_entry(struct workqueue *q, struct entry *e)
 {
+    if (e->in_backlog) {
+        unlink_ready(q, e);
+        link_ready(q, e);
+    }
     if (e->queued || e->dirty)
         return;
     metric_add(q->adds, q->name, 1);
@@ -257,6 +288,15 @@ void workqueue_add_rate_limited(struct workqueue *q, const char *key)
     pthread_mutex_unlock(&q->lock);
 }
 
+void workqueue_mark_backlog(struct workqueue *q)
+{
+    pthread_mutex_lock(&q->lock);
+    q->backlog = q->head;
+    for (struct entry *e = q->head; e; e = e->next)
+        e->in_backlog = true;
+    pthread_mutex_unlock(&q->lock);
+}
+
 void workqueue_hold(struct workqueue *q, const char *key, int64_t ms)
 {
     enum { HOLD_MAX_MS = 1000 };
@@ -316,9 +356,7 @@ char *workqueue_get(struct workqueue *q)
     }
     struct entry *e = q->head;
     if (e) {
-        q->head = e->next;
-        if (!q->head)
-            q->tail = &q->head;
+        unlink_ready(q, e);
         q->depth--;
         metric_depth(q);
         e->queued = false;

@@ -12,6 +12,9 @@ struct workqueue *workqueue_new(const char *name, int base_ms, int max_ms);
 void workqueue_add(struct workqueue *q, const char *key);
 void workqueue_add_after(struct workqueue *q, const char *key,
                          int64_t delay_ms); /* keeps the earlier of two times */
+/* Makes the keys that are ready now a backlog, such as all objects after a start. Keys that are
+ * added later, or again, take turns with it instead of waiting for its end. */
+void workqueue_mark_backlog(struct workqueue *q);
 void workqueue_add_rate_limited(struct workqueue *q, const char *key);
 /* Called while the key is being worked on: it is not given out again for `ms` (at most a second),
  * so changes that come meanwhile are handled together. */

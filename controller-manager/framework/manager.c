@@ -315,6 +315,7 @@ static void *start_all(void *p)
     m->workers = mem_alloc(total * sizeof(*m->workers));
     for (size_t i = 0; i < m->controller_count && !manager_stopping(m); i++) {
         struct controller *c = &m->controllers[i];
+        workqueue_mark_backlog(c->queue);
         if (c->type->start)
             c->type->start(c);
         for (int w = 0; w < c->workers; w++) {

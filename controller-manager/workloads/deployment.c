@@ -693,6 +693,22 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         workqueue_add(c->queue, d->key);
 }
 
+static void index_unobserved(const cJSON *d, void (*add)(void *, const char *), void *ctx)
+{
+    if (meta_generation(d) != json_int(d, "status.observedGeneration", 0))
+        add(ctx, "");
+}
+
+/* Those that were changed while no controller ran go before the backlog. */
+static void start_deployments(struct controller *c)
+{
+    struct deployments *s = c->state;
+    cleanup_objects struct kube_object_list changed = {0};
+    informer_by_index(s->deployments, "unobserved", "", &changed);
+    for (size_t i = 0; i < changed.count; i++)
+        workqueue_add(c->queue, changed.items[i]->key);
+}
+
 static void setup_deployments(struct controller *c)
 {
     struct deployments *s = mem_alloc(sizeof(*s));
@@ -701,6 +717,7 @@ static void setup_deployments(struct controller *c)
     s->deployments = manager_informer(c->manager, "apps/v1", "deployments");
     s->sets = manager_informer(c->manager, "apps/v1", "replicasets");
     s->pods = manager_informer(c->manager, "v1", "pods");
+    manager_index(c->manager, s->deployments, "unobserved", index_unobserved);
     manager_index(c->manager, s->sets, "controller", index_controller);
     manager_index(c->manager, s->pods, "controller", index_controller);
     informer_add_handler(s->deployments, controller_enqueue_object, c);
@@ -712,5 +729,6 @@ const struct controller_type deployment_controller = {.name = "deployment-contro
                                                       .queue = "deployment",
                                                       .workers = 2,
                                                       .setup = setup_deployments,
+                                                      .start = start_deployments,
                                                       .reconcile = sync_deployment,
                                                       .free_state = controller_free_state};

@@ -41,6 +41,22 @@ START_TEST(order_and_uniqueness)
 }
 END_TEST
 
+START_TEST(changes_take_turns_with_the_backlog)
+{
+    struct workqueue *q = workqueue_new("t", 5, 1000);
+    for (const char *key = "abcdefg"; *key; key++)
+        workqueue_add(q, (char[]){*key, 0});
+    workqueue_mark_backlog(q);
+    EXPECT(q, "a");
+    for (const char *key = "gxgbdyzw"; *key; key++)
+        workqueue_add(q, (char[]){*key, 0});
+    for (const char *key = "gbxcdeyfzw"; *key; key++)
+        EXPECT(q, ((char[]){*key, 0}));
+    ck_assert_int_eq(workqueue_depth(q), 0);
+    workqueue_free(q);
+}
+END_TEST
+
 START_TEST(delays)
 {
     struct workqueue *q = workqueue_new("t", 5, 1000);
@@ -186,6 +202,7 @@ int main(void)
     TCase *t = tcase_create("workqueue");
     tcase_set_timeout(t, 30);
     tcase_add_test(t, order_and_uniqueness);
+    tcase_add_test(t, changes_take_turns_with_the_backlog);
     tcase_add_test(t, delays);
     tcase_add_test(t, back_off);
     tcase_add_test(t, a_held_key_comes_after_its_hold);
