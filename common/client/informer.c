@@ -1,6 +1,7 @@
 /* The reflector: list, then watch from that resourceVersion on, for ever. Only the informer's
  * thread changes the store, and it calls handlers without the lock. A new list is compared with the
- * store, so handlers hear only of what differs.
+ * store, so handlers hear only of what differs. During a long list of packed objects, a second
+ * thread stores them in its place.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes */
 #include "common/client/informer.h"
 #include <pthread.h>
@@ -17,6 +18,7 @@
 #include "common/client/kube_client_list.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/pipeline.h"
 #include "common/base/text.h"
 #include "common/trace/span_step.h"
 #include "common/base/thread.h"
@@ -188,8 +190,14 @@ static void upsert(struct informer *i, const struct kube_object *old, struct kub
     notify(i, old ? INFORMER_UPDATED : INFORMER_ADDED, old, o);
 }
 
-/* Items of a list come without apiVersion and kind. */
-static struct kube_object *object_from(struct informer *i, cJSON *json)
+/* An object as the store keeps it: a reference to one of the two. */
+struct prepared {
+    struct kube_object *object;
+    struct json_packed *packed;
+};
+
+/* Takes the tree. Items of a list come without apiVersion and kind. */
+static struct prepared prepare(struct informer *i, cJSON *json)
 {
     if (!json_get(json, "apiVersion"))
         json_set_str(json, "apiVersion", i->used_version);
@@ -199,22 +207,24 @@ static struct kube_object *object_from(struct informer *i, cJSON *json)
         i->strip(json);
     const char *family = i->packed_family ? i->packed_family(json) : NULL;
     if (!family)
-        return i->shares_json ? kube_object_new_shared(json) : kube_object_new(json);
-    struct json_packed *packed = json_pack(json, family);
+        return (struct prepared){.object = i->shares_json ? kube_object_new_shared(json) : kube_object_new(json)};
+    struct prepared prepared = {.packed = json_pack(json, family)};
     cJSON_Delete(json);
-    struct kube_object *o = kube_object_unpack(packed);
-    json_packed_unref(packed);
+    return prepared;
+}
+
+static struct kube_object *take_object(struct prepared prepared)
+{
+    struct kube_object *o = prepared.packed ? kube_object_unpack(prepared.packed) : prepared.object;
+    json_packed_unref(prepared.packed);
     return o;
 }
 
 /* A tree that is only copied into shared blocks would leave holes between them in the heap. */
-static cJSON *parse_fields(const struct informer *i, const char *text, size_t len, const struct json_fields *fields)
+static void enter_arena(const struct informer *i)
 {
     if (i->shares_json || i->sink.set)
         json_arena_enter();
-    cJSON *json = json_parse_fields(text, len, fields, NULL);
-    json_arena_leave();
-    return json;
 }
 
 static void add_selectors(const struct informer *i, struct buf *path)
@@ -233,12 +243,31 @@ struct listing {
     struct informer *informer;
     bool begun;
     struct offline_copy *saved; /* NULL if the items are not to be saved */
+    struct pipeline *pipeline;  /* to store_item(); NULL: it is called directly */
 };
+
+static void store_item(void *informer, const void *prepared)
+{
+    struct informer *i = informer;
+    cleanup_object struct kube_object *o = take_object(*(const struct prepared *)prepared);
+    cleanup_object struct kube_object *old = store_get(&i->store, o->key);
+    if (old && !i->other_history && !strcmp(old->resource_version, o->resource_version) && !strcmp(old->uid, o->uid))
+        store_confirm(&i->store, o->key);
+    else
+        upsert(i, old, o, NULL);
+}
+
+static void wait_until_stored(struct listing *l)
+{
+    pipeline_finish(l->pipeline);
+    l->pipeline = NULL;
+}
 
 static void on_list_head(void *userdata, const cJSON *head)
 {
     struct listing *l = userdata;
     struct informer *i = l->informer;
+    wait_until_stored(l); /* the items from a server that has failed */
     l->begun = true;
     offline_copy_begin_list(l->saved);
     i->other_history |= is_past(i, json_str(head, "metadata.resourceVersion"));
@@ -264,14 +293,18 @@ static bool on_list_item(void *userdata, const char *text, size_t len)
         span_set_delivered(NULL);
         return true;
     }
-    cJSON *json = parse_fields(i, text, len, &i->fields);
-    if (!json)
+    enter_arena(i);
+    cJSON *json = json_parse_fields(text, len, &i->fields, NULL);
+    struct prepared prepared = json ? prepare(i, json) : (struct prepared){0};
+    json_arena_leave();
+    if (!prepared.object && !prepared.packed)
         return false;
-    cleanup_object struct kube_object *o = object_from(i, json), *old = store_get(&i->store, o->key);
-    if (old && !i->other_history && !strcmp(old->resource_version, o->resource_version) && !strcmp(old->uid, o->uid))
-        store_confirm(&i->store, o->key);
+    if (i->packed_family && !l->pipeline)
+        l->pipeline = pipeline_new(sizeof prepared, store_item, i);
+    if (l->pipeline)
+        pipeline_put(l->pipeline, &prepared);
     else
-        upsert(i, old, o, NULL);
+        store_item(i, &prepared);
     return true;
 }
 
@@ -305,6 +338,7 @@ static bool list(struct informer *i, struct error **err)
     struct listing l = {.informer = i, .saved = i->saved};
     const struct json_list_handlers handlers = {on_list_head, on_list_item, &l};
     cleanup_json cJSON *answer = kube_list_items(i->client, path.data, &handlers, err);
+    wait_until_stored(&l);
     i->list_consistent |= l.begun && !answer; /* the store may be ahead of our resourceVersion now */
     if (!answer)
         return false;
@@ -336,6 +370,7 @@ static void fall_back_to_saved(struct informer *i, const struct error *failure)
     on_list_head(&l, NULL);
     for (const cJSON *item = items->child; item; item = item->next)
         on_list_item(&l, item->valuestring, strlen(item->valuestring));
+    wait_until_stored(&l);
     end_list(i, NULL);
 }
 
@@ -362,7 +397,9 @@ static bool on_unreadable_event(struct informer *i, const char *line, size_t len
 static bool on_watch_line(void *userdata, const char *line, size_t len)
 {
     struct informer *i = userdata;
-    cleanup_json cJSON *event = parse_fields(i, line, len, &i->event_fields);
+    enter_arena(i);
+    cleanup_json cJSON *event = json_parse_fields(line, len, &i->event_fields, NULL);
+    json_arena_leave();
     const char *type = json_str_or(event, "type", "");
     cJSON *object = json_get(event, "object");
     if (!cJSON_IsObject(object) || !one_of(type, "ADDED,MODIFIED,DELETED,BOOKMARK,ERROR"))
@@ -395,11 +432,11 @@ static bool on_watch_line(void *userdata, const char *line, size_t len)
         pthread_mutex_unlock(&i->lock);
     } else if (!strcmp(type, "ADDED") || !strcmp(type, "MODIFIED")) {
         cJSON_DetachItemViaPointer(event, object);
-        cleanup_object struct kube_object *o = object_from(i, object), *old = store_get(&i->store, o->key);
+        cleanup_object struct kube_object *o = take_object(prepare(i, object)), *old = store_get(&i->store, o->key);
         upsert(i, old, o, rv);
     } else if (!strcmp(type, "DELETED")) {
         cJSON_DetachItemViaPointer(event, object);
-        cleanup_object struct kube_object *last = object_from(i, object);
+        cleanup_object struct kube_object *last = take_object(prepare(i, object));
         pthread_mutex_lock(&i->lock);
         cleanup_object struct kube_object *old = store_remove(&i->store, last->key);
         set_resource_version(i, rv);

@@ -50,7 +50,7 @@ struct informer_options {
     bool shares_json;
     /* Objects for which this returns a family are stored packed (json_packed.h).
      * Each lookup then builds a new kube_object, so do not compare their addresses, and do not hold
-     * many for long. NULL: none is packed. */
+     * many for long. During a long list, handlers run on a second thread. NULL: none is packed. */
     const char *(*packed_family)(const cJSON *object);
     /* The fields that this process reads, as paths of json_fields.h; the others are not parsed.
      * NULL keeps all. apiVersion, kind and the metadata's name, namespace, uid and resourceVersion

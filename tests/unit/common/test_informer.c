@@ -358,6 +358,7 @@ START_TEST(many_objects)
     cleanup_objects struct kube_object_list owned = {0}, other = {0}, all = {0};
     informer_by_index(i, "controller", "o1", &owned);
     informer_by_index(i, "controller", "other", &other);
+    ck_assert_int_eq(atomic_load(&r.events), 300); /* also those on the second thread */
     ck_assert_uint_eq(owned.count, 100);
     ck_assert_uint_eq(other.count, 0);
     for (int n = 0; n < 300; n += 2) {
