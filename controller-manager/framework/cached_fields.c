@@ -2,7 +2,6 @@
 #include "common/json/json.h"
 #include "common/base/text.h"
 #include "controller-manager/framework/objects.h"
-#include "controller-manager/framework/pod_index.h"
 
 #define CONTAINER(list) list ".name " list ".ports " list ".resources " list ".restartPolicy "
 #define CONTAINER_STATUS(list)                                                                     \
@@ -61,13 +60,12 @@ static void strip_pod(cJSON *pod)
         json_remove(status, "podIPs");
 }
 
-/* StatefulSets hold references to their pods, and Jobs read their unfinished ones in every sync, so
- * those stay trees. */
+/* StatefulSets hold references to all their pods, so those stay trees. */
 static const char *family_of_pod(const cJSON *pod)
 {
     const cJSON *owner = controller_ref(pod);
     const char *kind = json_str_or(owner, "kind", "");
-    if (same_text(kind, "StatefulSet") || (same_text(kind, "Job") && !pod_retired(pod)))
+    if (same_text(kind, "StatefulSet"))
         return NULL;
     /* Many Jobs have only one pod. */
     return same_text(kind, "Job") ? "" : json_str_or(owner, "uid", "");
