@@ -19,7 +19,6 @@
 #include "common/linux/service_notify.h"
 #include "common/base/timefmt.h"
 #include "common/program/crash.h"
-#include "common/tls/tls_memory.h"
 #include "common/json/json_arena.h"
 
 /* Process-wide because signals are: set by component_init_signals(), written by the handler. */
@@ -54,7 +53,6 @@ void component_init_signals(void)
     if (stop_fd >= 0)
         return;
     service_notify_init();
-    tls_memory_init(); /* before threads use GnuTLS */
     stop_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (stop_fd < 0)
         abort();
@@ -110,7 +108,6 @@ static void release(struct rest *r)
                 (calm || began_ms >= r->due_ms || resident_memory() > r->resident + r->resident / 2);
     r->processor_ms = now;
     if (heap) {
-        tls_memory_release();
         json_arena_trim();
         mem_release_heap();
         r->resident = resident_memory();

@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
-#include "common/tls/tls_memory.h"
 #include "common/base/broker.h"
 #include "common/base/buf.h"
 #include "common/tls/system_cas.h"
@@ -53,7 +52,6 @@ void tls_credentials_release(struct tls_credentials *c)
 
 struct tls_files *tls_files_new(const struct tls_files_options *o)
 {
-    tls_memory_init();
     struct tls_files *f = mem_alloc(sizeof *f);
     *f = (struct tls_files){.paths = {[CERT] = mem_strdup(o->cert_file),
                                       [KEY] = mem_strdup(o->key_file ? o->key_file : o->cert_file),
