@@ -1,67 +1,41 @@
-/* Two of libraft's system calls are made better here, by functions that stand in libc's place for
- * the whole program.
- *
- * libraft writes its log by Linux' AIO, and whenever a segment is full or a snapshot cuts the log,
- * it destroys the segment's AIO context on the raft thread. io_destroy(2) waits for a grace period
- * of RCU: 10 to 50 ms in which no write of anybody's went on, about every thousandth one. The
- * context is idle then, so nobody need wait for its end: a thread of its own does.
- *
- * libraft makes that call by libc's syscall(); all other calls pass.
- *
- * It makes room for a segment of 8 MB before it is needed, by posix_fallocate(). Room alone is not
- * enough: the first write to each block would have to note, on disk too, that the block has content
- * now, and wait for that. Zeros are content: an entry is on disk a quarter sooner. If the disk is
- * full, libraft 0.15 would fail for good, so the allocation waits for room (reserve.h). */
+/* libraft has no options for how it uses the disk, so the linker sends some of its calls here
+ * (--wrap in build.mk). That works because libraft is linked statically, and it affects no shared
+ * library. */
 #include "etcd-lite/raft/aio.h"
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/aio_abi.h>
 #include <stdatomic.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stdint.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
+#include <uv.h>
 #include "common/base/thread.h"
 #include "etcd-lite/base/no_fsync.h"
 #include "etcd-lite/base/reserve.h"
 
-typedef long syscall_fn(long number, ...);
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
-static syscall_fn *libc_syscall;
+__typeof__(posix_fallocate) __real_posix_fallocate;
+__typeof__(uv_fs_open) __real_uv_fs_open;
+__typeof__(uv_fs_fsync) __real_uv_fs_fsync, __real_uv_fs_fdatasync;
 
-void aio_init(void)
+static void *destroy_context(void *context)
 {
-    if (!libc_syscall)
-        *(void **)&libc_syscall = dlsym(RTLD_NEXT, "syscall");
-}
-
-static void *destroy(void *context)
-{
-    libc_syscall(SYS_io_destroy, (long)(intptr_t)context);
+    syscall(SYS_io_destroy, context);
     return NULL;
 }
 
-__attribute__((visibility("default"))) long syscall(long number, ...)
+/* libraft destroys a segment's AIO context on the Raft thread. The kernel then waits for an RCU
+ * grace period, which would hold up all writes for 10 to 50 ms. The context is already idle. */
+int __wrap_io_destroy(aio_context_t context)
 {
-    aio_init(); /* a library's constructor may have come first */
-    long a[6];
-    va_list args;
-    va_start(args, number);
-    for (int i = 0; i < 6; i++) /* the kernel ignores what a call does not take */
-        a[i] = va_arg(args, long);
-    va_end(args);
-#ifdef __SANITIZE_THREAD__
-    if (number == SYS_close) /* libuv's way; unseen, it makes a reused descriptor seem shared */
-        return close((int)a[0]);
-#endif
     pthread_t thread;
-    if (number == SYS_io_destroy && thread_start(&thread, destroy, (void *)(intptr_t)a[0])) {
-        pthread_detach(thread);
-        return 0;
-    }
-    return libc_syscall(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+    if (!thread_start(&thread, destroy_context, (void *)context))
+        return (int)syscall(SYS_io_destroy, context);
+    pthread_detach(thread);
+    return 0;
 }
 
 static atomic_size_t expected; /* bytes of log that a segment will have */
@@ -89,14 +63,14 @@ static bool write_zeros(int fd, off_t offset, off_t len)
     return true;
 }
 
-__attribute__((visibility("default"))) int posix_fallocate(int fd, off_t offset, off_t len)
+/* Fills a new segment with zeros. Otherwise the first write to each block would also wait for the
+ * file system to record that the block has content, which takes a third longer. On a full disk
+ * libraft 0.15 would fail for good, so this waits for space (reserve.h). */
+int __wrap_posix_fallocate(int fd, off_t offset, off_t len)
 {
-    typedef int allocate_fn(int fd, off_t offset, off_t len);
-    allocate_fn *allocate;
-    *(void **)&allocate = dlsym(RTLD_NEXT, "posix_fallocate");
-    int rc = allocate(fd, offset, len);
+    int rc = __real_posix_fallocate(fd, offset, len);
     while ((rc == ENOSPC || rc == EDQUOT) && reserve_wait())
-        rc = allocate(fd, offset, len);
+        rc = __real_posix_fallocate(fd, offset, len);
     reserve_done();
     off_t end = (off_t)atomic_load(&expected);
     end = end < len ? end : len;
@@ -109,3 +83,24 @@ __attribute__((visibility("default"))) int posix_fallocate(int fd, off_t offset,
                   POSIX_FADV_DONTNEED); /* the log is written past the page cache */
     return rc;
 }
+
+int __wrap_uv_fs_open(uv_loop_t *loop, uv_fs_t *req, const char *path, int flags, int mode,
+                      uv_fs_cb cb)
+{
+    if (no_fsync_enabled())
+        flags &= ~(O_SYNC | O_DSYNC);
+    return __real_uv_fs_open(loop, req, path, flags, mode, cb);
+}
+
+/* libraft calls these two without a callback, and uses only what they return. */
+int __wrap_uv_fs_fsync(uv_loop_t *loop, uv_fs_t *req, uv_file file, uv_fs_cb cb)
+{
+    return no_fsync_enabled() && !cb ? 0 : __real_uv_fs_fsync(loop, req, file, cb);
+}
+
+int __wrap_uv_fs_fdatasync(uv_loop_t *loop, uv_fs_t *req, uv_file file, uv_fs_cb cb)
+{
+    return no_fsync_enabled() && !cb ? 0 : __real_uv_fs_fdatasync(loop, req, file, cb);
+}
+
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

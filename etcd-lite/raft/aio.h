@@ -2,8 +2,6 @@
 #pragma once
 #include <stddef.h>
 
-/* Before libraft starts, and before there are other threads. */
-void aio_init(void);
 /* How many bytes of log the next segments will take; none are prepared before this is said. Any
  * thread. */
 void aio_expect_log(size_t bytes);

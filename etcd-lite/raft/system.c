@@ -48,7 +48,6 @@ static void adapter_close(struct raft_uv_transport *adapter, raft_uv_transport_c
 int system_io_init(struct raft_io *io, struct raft_uv_transport *adapter, uv_loop_t *loop,
                    const char *dir, struct transport *transport)
 {
-    aio_init();
     *adapter = (struct raft_uv_transport){.impl = transport,
                                           .init = adapter_init,
                                           .listen = adapter_listen,

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""tests/lint/structure.py floors|circles|unused|headers|libraft: prints what is wrong with how the product's sources hang together.
+"""tests/lint/structure.py floors|circles|unused|headers|libraft|replaced: prints what is wrong with how the product's sources hang together.
 
 floors    includes and calls that go upwards in floors.txt
 circles   files that include each other; a source, its header and its _internal.h do not count
 unused    exported functions that nothing names, not even a test
 headers   long sources that do not begin with what they are for
 libraft   uses of libraft outside etcd-lite/raft/, and uses of that directory that bypass consensus.h
+replaced  functions that a program exports, and that so take the place of a shared library's
 Calls are read from the objects in build/obj."""
 import collections
 import collections.abc
@@ -98,7 +99,7 @@ def check_unused():
     for generated in Path("build/gen").rglob("schema_table.c"):
         named.update(re.findall(r"\w+", generated.read_text()))
     for name, letter, symbol in symbols():
-        if letter == "T" and symbol != "main" and not named[symbol]:
+        if letter == "T" and not re.fullmatch("main|__wrap_.*", symbol) and not named[symbol]:
             yield f"{name}: nothing calls {symbol}"
 
 
@@ -120,15 +121,22 @@ def check_libraft() -> collections.abc.Iterator[str]:
                     yield f"{name} includes {header} instead of {interface}"
     found = list(symbols())
     private = {symbol for name, letter, symbol in found if letter == "T" and name.startswith(directory)}
-    private -= {"syscall", "posix_fallocate", *re.findall(r"\w+", texts[interface])}  # aio.c replaces these two of libc
+    private -= set(re.findall(r"\w+", texts[interface]))
     for name, letter, symbol in found:
         if letter == "U" and name.startswith("etcd-lite/") and not name.startswith(directory):
             if symbol.startswith("raft_") or symbol in private:
                 yield f"{name} uses {symbol}, which is not in {interface}"
 
 
+def check_replaced() -> collections.abc.Iterator[str]:
+    for main in sorted(Path().glob("*/main.c")):
+        exported = subprocess.check_output(["nm", "-DP", "--defined-only", f"build/bin/{main.parent}"], text=True)
+        for symbol in re.findall(r"^(\S+) [TWi] ", exported, re.M):
+            yield f"{main.parent} replaces {symbol} for all its libraries; use the linker's --wrap"
+
+
 checks = {"floors": check_floors, "circles": check_circles, "unused": check_unused, "headers": check_headers,
-          "libraft": check_libraft}
+          "libraft": check_libraft, "replaced": check_replaced}
 if len(sys.argv) != 2 or sys.argv[1] not in checks:
     print(__doc__)
     sys.exit(0 if sys.argv[1:] == ["--help"] else 2)

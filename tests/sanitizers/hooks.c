@@ -2,6 +2,7 @@
  * test machines, which do not inherit the environment. */
 #include <dlfcn.h>
 #include <link.h>
+#include <stdarg.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/syscall.h>
@@ -87,5 +88,22 @@ HOOK int close(int fd)
     int result = checked(fd);
     AnnotateIgnoreWritesEnd(__FILE__, __LINE__);
     return result;
+}
+
+/* libuv closes files this way. Unseen, that would make a reused descriptor seem shared. */
+HOOK long syscall(long number, ...)
+{
+    static long (*_Atomic unchecked)(long, ...);
+    long a[6];
+    va_list arguments;
+    va_start(arguments, number);
+    for (int i = 0; i < 6; i++) /* the kernel ignores what a call does not take */
+        a[i] = va_arg(arguments, long);
+    va_end(arguments);
+    if (number == SYS_close)
+        return close((int)a[0]);
+    if (!unchecked)
+        unchecked = dlsym(RTLD_NEXT, "syscall");
+    return unchecked(number, a[0], a[1], a[2], a[3], a[4], a[5]);
 }
 #endif
