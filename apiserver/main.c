@@ -450,7 +450,7 @@ static bool run_apiserver(struct options *o, struct error **err)
 
 int main(int argc, char **argv)
 {
-    mem_tune(argv, MEM_BUSY);
+    mem_tune(MEM_BUSY);
     if (!confine_component(argv, NULL))
         return 1;
     json_arena_enable_unless_sanitized();

@@ -384,7 +384,7 @@ static void stop_orderly(struct process *p, struct leader_election *election)
 
 int main(int argc, char **argv)
 {
-    mem_tune(argv, MEM_CALM);
+    mem_tune(MEM_CALM);
     json_arena_enable_unless_sanitized();
     if (!confine_component(argv, NULL))
         return 1;

@@ -225,7 +225,7 @@ static bool serve_dns(struct error **err)
 
 int main(int argc, char **argv)
 {
-    mem_tune(argv, MEM_CALM);
+    mem_tune(MEM_CALM);
     component_init_signals();
     address = mem_strdup("::");
     domain = mem_strdup("cluster.local");

@@ -250,7 +250,7 @@ int main(int argc, char **argv)
     if (argc > 1 && one_of(argv[1], "export,inspect"))
         return run_offline(argc, argv);
     const char *damage = damage_init(argv);
-    mem_tune(argv, MEM_BUSY);
+    mem_tune(MEM_BUSY);
     component_init_signals();
     struct config c;
     cleanup_error struct error *e = NULL;

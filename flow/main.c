@@ -52,7 +52,7 @@ int main(int argc, char **argv)
 {
     if (argc > 1 && same_text(argv[1], "collect")) {
         static char name[] = "flow collect";
-        mem_tune(argv, MEM_CALM);
+        mem_tune(MEM_CALM);
         if (!confine_component(argv, NULL))
             return 1;
         argv[1] = name;

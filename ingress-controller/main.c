@@ -138,7 +138,7 @@ static bool run_controller(struct error **err)
 
 int main(int argc, char **argv)
 {
-    mem_tune(argv, MEM_CALM);
+    mem_tune(MEM_CALM);
     component_init_signals();
     controller_class = mem_strdup(DEFAULT_CONTROLLER_CLASS);
     ingress_class = mem_strdup(DEFAULT_INGRESS_CLASS);

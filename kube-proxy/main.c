@@ -288,7 +288,7 @@ static bool run_proxy(struct error **err)
 
 int main(int argc, char **argv)
 {
-    mem_tune(argv, MEM_CALM);
+    mem_tune(MEM_CALM);
     component_init_signals();
     char host[256] = "";
     gethostname(host, sizeof host - 1);

@@ -832,7 +832,7 @@ static bool run_kubelet(struct error **err)
 
 int main(int argc, char **argv)
 {
-    mem_tune(argv, MEM_CALM);
+    mem_tune(MEM_CALM);
     component_init_signals();
     shutdown_block_signal();
     umask(022);

@@ -34,7 +34,7 @@ static bool run(struct error **err)
 
 int main(int argc, char **argv)
 {
-    mem_tune(argv, MEM_CALM);
+    mem_tune(MEM_CALM);
     component_init_signals();
     namespace = mem_strdup("local-path-storage");
     config_map = mem_strdup("local-path-config");

@@ -72,7 +72,7 @@ static bool run(struct error **err)
 
 int main(int argc, char **argv)
 {
-    mem_tune(argv, MEM_CALM);
+    mem_tune(MEM_CALM);
     component_init_signals();
     network_path = mem_strdup("/run/netns/skiff");
     report_file = mem_strdup("published-ports");

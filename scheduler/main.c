@@ -235,7 +235,7 @@ static struct leader_election *begin_election(const struct config *config,
 
 int main(int argc, char **argv)
 {
-    mem_tune(argv, MEM_CALM);
+    mem_tune(MEM_CALM);
     json_arena_enable_unless_sanitized();
     if (!confine_component(argv, NULL))
         return 1;

@@ -13,12 +13,10 @@ char *mem_strndup(const char *s, size_t n);
 void *mem_dup(const void *p, size_t n);
 char *mem_printf(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
-/* Keeps a long-running process small: few malloc arenas, freed memory given back to the kernel,
- * little kept by each thread: some 2 KB, or 35 KB where thousands of requests a second are served.
- * Call first thing in main(), before any thread: the program starts once more for it (same process,
- * same argv). */
+/* Keeps a long-running process small, with few malloc arenas. MEM_BUSY is for servers of thousands
+ * of requests a second. Call it in main(), before any thread starts. */
 enum mem_use { MEM_CALM, MEM_BUSY };
-void mem_tune(char **argv, enum mem_use use);
+void mem_tune(enum mem_use use);
 /* Returns free heap memory to the kernel. component_wait() calls it when the process is idle. */
 void mem_release_heap(void);
 

@@ -128,7 +128,7 @@ int main(int argc, char **argv)
     int services = argc > 1 ? atoi(argv[1]) : 1000, endpoints = argc > 2 ? atoi(argv[2]) : 10;
     enum { CHANGES = 101 };
     double change[CHANGES];
-    mem_tune(argv, MEM_CALM);
+    mem_tune(MEM_CALM);
     serve();
     struct nft *nft = nft_new(NULL);
     if (!nft)

@@ -13,7 +13,7 @@ trap 'control_plane_stop; rm -rf "$WORK"' EXIT
 cat >"$WORK/apiserver" <<END
 #!/usr/bin/env bash
 [[ \$* == *--secure-port=35711* ]] || HEAP_PEAK_FILE=$WORK/heap LD_PRELOAD=$PWD/build/lib/heap_peak.so exec build/bin/apiserver "\$@"
-GLIBC_TUNABLES=glibc.malloc.perturb=0 exec valgrind --tool=callgrind --vgdb=no --callgrind-out-file=$WORK/work --compress-strings=no \\
+exec valgrind --tool=callgrind --vgdb=no --callgrind-out-file=$WORK/work --compress-strings=no \\
     --separate-threads=yes --toggle-collect={run_handler,serve_list} --dump-after={run_handler,serve_list} build/bin/apiserver "\$@"
 END
 chmod +x "$WORK/apiserver"
