@@ -50,6 +50,10 @@ struct workqueue {
     struct metric *adds, *depth_metric, *retries, *waits, *works, *unfinished, *longest;
     struct entry *working; /* a list as long as there are busy workers */
     struct workqueue *next;
+    struct workqueue_workers workers;
+    int threads;       /* started by the queue, and not yet ended */
+    int serving, busy; /* those that will take more keys; keys being worked on */
+    pthread_cond_t thread_ended;
 };
 
 /* All queues of the process, for the metrics that are computed when they are read. */
@@ -112,6 +116,7 @@ struct workqueue *workqueue_new(const char *name, int base_ms, int max_ms)
     struct workqueue *q = mem_alloc(sizeof(*q));
     pthread_mutex_init(&q->lock, NULL);
     thread_cond_init(&q->ready);
+    thread_cond_init(&q->thread_ended);
     q->delayed = HEAP_OF(struct entry, heap_at, is_due_earlier);
     q->tail = &q->head;
     q->base_ms = base_ms;
@@ -159,7 +164,42 @@ static void drop_if_idle(struct workqueue *q, const struct entry *e)
         free_entry(strmap_remove(&q->entries, e->key));
 }
 
+static void *run_worker(void *queue)
+{
+    struct workqueue *q = queue;
+    q->workers.run(q->workers.context);
+    pthread_mutex_lock(&q->lock);
+    q->threads--;
+    pthread_cond_signal(&q->thread_ended);
+    pthread_mutex_unlock(&q->lock);
+    return NULL;
+}
+
 /* --- with the lock held --- */
+
+/* Each ready key needs a worker, and the delayed keys need one that watches the clock. If the system
+ * has no thread left, the existing workers do the work. */
+static void start_missing_workers(struct workqueue *q)
+{
+    int needed = MAX(1, q->busy + q->depth + (q->delayed.count > 0));
+    pthread_t thread;
+    while (q->serving < MIN(needed, q->workers.max) && thread_start(&thread, run_worker, q)) {
+        pthread_detach(thread);
+        q->threads++;
+        q->serving++;
+    }
+}
+
+static void wake_worker(struct workqueue *q)
+{
+    start_missing_workers(q);
+    pthread_cond_signal(&q->ready);
+}
+
+static bool has_spare_worker(const struct workqueue *q)
+{
+    return q->serving - q->busy > 1;
+}
 
 static void metric_depth(struct workqueue *q)
 {
@@ -199,7 +239,7 @@ static void push_ready(struct workqueue *q, struct entry *e)
     q->depth++;
     e->since = monotonic_seconds();
     metric_depth(q);
-    pthread_cond_signal(&q->ready);
+    wake_worker(q);
 }
 
 static void add_entry_after(struct workqueue *q, struct entry *e, int64_t delay_ms);
@@ -246,7 +286,7 @@ static void add_entry_after(struct workqueue *q, struct entry *e, int64_t delay_
     }
     /* One worker must wait for the new earliest time. */
     if (heap_first(&q->delayed) == e)
-        pthread_cond_signal(&q->ready);
+        wake_worker(q);
 }
 
 /* --- the public side --- */
@@ -333,12 +373,31 @@ int workqueue_retries(struct workqueue *q, const char *key)
     return n;
 }
 
+bool workqueue_start_workers(struct workqueue *q, const struct workqueue_workers *workers)
+{
+    pthread_mutex_lock(&q->lock);
+    q->workers = *workers;
+    start_missing_workers(q);
+    bool started = q->threads > 0 || workers->max == 0;
+    pthread_mutex_unlock(&q->lock);
+    return started;
+}
+
+void workqueue_join_workers(struct workqueue *q)
+{
+    pthread_mutex_lock(&q->lock);
+    while (q->threads)
+        pthread_cond_wait(&q->thread_ended, &q->lock);
+    pthread_mutex_unlock(&q->lock);
+}
+
 char *workqueue_get(struct workqueue *q)
 {
     char *key = NULL;
+    int64_t idle_since = time_monotonic_ms();
     pthread_mutex_lock(&q->lock);
     for (;;) {
-        int64_t now = q->delayed.count ? time_monotonic_ms() : 0;
+        int64_t now = time_monotonic_ms();
         /* Many delays are the distance to a wall-clock time, and must be computed again. */
         bool jumped = q->delayed.count && clock_has_jumped(&q->clock);
         struct entry *due;
@@ -349,8 +408,16 @@ char *workqueue_get(struct workqueue *q)
         }
         if (q->head || q->down)
             break;
+        int64_t until = has_spare_worker(q) ? idle_since + q->workers.idle_ms : INT64_MAX;
+        if (until <= now) {
+            q->serving--;
+            pthread_cond_signal(&q->ready); /* the next one may be spare too */
+            break;
+        }
         if (due)
-            thread_cond_wait_until(&q->ready, &q->lock, MIN(due->due_ms, now + CLOCK_CHECK_MS));
+            until = MIN(until, MIN(due->due_ms, now + CLOCK_CHECK_MS));
+        if (until < INT64_MAX)
+            thread_cond_wait_until(&q->ready, &q->lock, until);
         else
             pthread_cond_wait(&q->ready, &q->lock);
     }
@@ -361,6 +428,7 @@ char *workqueue_get(struct workqueue *q)
         metric_depth(q);
         e->queued = false;
         e->working = true;
+        q->busy++;
         double now = monotonic_seconds();
         metric_observe(q->waits, q->name, now - e->since);
         e->since = now;
@@ -383,6 +451,7 @@ void workqueue_done(struct workqueue *q, const char *key)
     struct step *step = NULL;
     if (e && e->working) {
         e->working = false;
+        q->busy--;
         struct entry **at = &q->working;
         while (*at != e)
             at = &(*at)->next_working;
@@ -434,5 +503,6 @@ void workqueue_free(struct workqueue *q)
     free(q->name);
     pthread_mutex_destroy(&q->lock);
     pthread_cond_destroy(&q->ready);
+    pthread_cond_destroy(&q->thread_ended);
     free(q);
 }

@@ -22,7 +22,21 @@ void workqueue_hold(struct workqueue *q, const char *key, int64_t ms);
 void workqueue_forget(struct workqueue *q,
                       const char *key); /* it succeeded: its next failure starts at base_ms */
 int workqueue_retries(struct workqueue *q, const char *key);
-/* Waits for a key (caller frees); NULL when the queue was shut down and is empty. */
+
+struct workqueue_workers {
+    void (*run)(void *context); /* calls workqueue_get() until that returns NULL */
+    void *context;
+    int max;
+    int idle_ms; /* a worker ends after this time without a key, unless no other one is waiting */
+};
+/* Optional: starts one thread, and more while keys wait. No other thread may then take keys. False
+ * if the system has no thread left. */
+bool workqueue_start_workers(struct workqueue *q, const struct workqueue_workers *workers);
+/* Call it after workqueue_shut_down(). */
+void workqueue_join_workers(struct workqueue *q);
+
+/* Waits for a key (caller frees). NULL when the queue was shut down and is empty, or no longer
+ * needs a worker that it started. */
 char *workqueue_get(struct workqueue *q);
 void workqueue_done(struct workqueue *q, const char *key); /* after each get */
 int workqueue_depth(struct workqueue *q);

@@ -51,8 +51,6 @@ struct manager {
     pthread_t starter;
     bool started;
     atomic_bool running, stopping;
-    pthread_t *workers; /* the starter's until it has ended */
-    size_t worker_count;
     struct controller controllers[];
 };
 
@@ -266,16 +264,19 @@ static void wait_for_resources(const struct controller *c)
         informer_wait_served(c->needed[i]);
 }
 
-static void *run_worker(void *p)
+static void run_worker(void *p)
 {
     struct controller *c = p;
+    char name[16] = {0};
+    strncpy(name, c->type->name, sizeof(name) - 1);
+    pthread_setname_np(pthread_self(), name);
     char *key;
     wait_for_resources(c);
     for (;;) {
         if (!workqueue_depth(c->queue))
             thread_release_stack();
         if (!(key = workqueue_get(c->queue)))
-            return NULL;
+            return;
         cleanup_free char *owned = key;
         (void)owned;
         cleanup_error struct error *e = NULL;
@@ -309,22 +310,16 @@ static void *start_all(void *p)
     for (size_t i = 0; i < m->informer_count; i++)
         if (!informer_wait_synced(m->informers[i].informer))
             return NULL;
-    size_t total = 0;
-    for (size_t i = 0; i < m->controller_count; i++)
-        total += (size_t)m->controllers[i].workers;
-    m->workers = mem_alloc(total * sizeof(*m->workers));
     for (size_t i = 0; i < m->controller_count && !manager_stopping(m); i++) {
         struct controller *c = &m->controllers[i];
         workqueue_mark_backlog(c->queue);
         if (c->type->start)
             c->type->start(c);
-        for (int w = 0; w < c->workers; w++) {
-            if (!thread_start(&m->workers[m->worker_count], run_worker, c))
-                abort();
-            char name[16] = {0};
-            strncpy(name, c->type->name, sizeof(name) - 1);
-            pthread_setname_np(m->workers[m->worker_count++], name);
-        }
+        enum { WORKER_IDLE_MS = 2000 };
+        const struct workqueue_workers workers = {
+            .run = run_worker, .context = c, .max = c->workers, .idle_ms = WORKER_IDLE_MS};
+        if (!workqueue_start_workers(c->queue, &workers))
+            abort();
     }
     atomic_store(&m->running, true);
     log_info("Started controllers", "count", log_int((long long)m->controller_count));
@@ -351,9 +346,8 @@ void manager_stop(struct manager *m)
     if (m->started)
         pthread_join(m->starter, NULL);
     m->started = false;
-    for (size_t i = 0; i < m->worker_count; i++)
-        pthread_join(m->workers[i], NULL);
-    m->worker_count = 0;
+    for (size_t i = 0; i < m->controller_count; i++)
+        workqueue_join_workers(m->controllers[i].queue);
     atomic_store(&m->running, false);
 }
 
@@ -383,7 +377,6 @@ void manager_free(struct manager *m)
     }
     free(m->informers);
     free(m->recorders);
-    free(m->workers);
     free(m);
 }
 

@@ -1,5 +1,6 @@
 #include <check.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -196,6 +197,53 @@ START_TEST(a_held_key_comes_after_its_hold)
 }
 END_TEST
 
+static atomic_int live_workers, taken_keys;
+static sem_t may_finish;
+
+static void work_until_released(void *q)
+{
+    live_workers++;
+    for (char *key; (key = workqueue_get(q)); free(key)) {
+        taken_keys++;
+        sem_wait(&may_finish);
+        workqueue_done(q, key);
+    }
+    live_workers--;
+}
+
+static void wait_for_counts(int workers, int keys)
+{
+    while (live_workers != workers || taken_keys != keys)
+        usleep(1000);
+}
+
+START_TEST(workers_follow_the_load)
+{
+    struct workqueue *q = workqueue_new("t", 5, 1000);
+    sem_init(&may_finish, 0, 0);
+    const struct workqueue_workers workers = {
+        .run = work_until_released, .context = q, .max = 3, .idle_ms = 5};
+    ck_assert(workqueue_start_workers(q, &workers));
+    for (int before = 0; before < 8; before += 4) {
+        workqueue_add(q, "a");
+        wait_for_counts(1, before + 1);
+        workqueue_add_after(q, "b", 20); /* due while the only worker is blocked */
+        wait_for_counts(2, before + 2);
+        workqueue_add(q, "c");
+        workqueue_add(q, "d");
+        wait_for_counts(3, before + 3);
+        ck_assert_int_eq(workqueue_depth(q), 1);
+        for (int i = 0; i < 4; i++)
+            sem_post(&may_finish);
+        wait_for_counts(1, before + 4);
+    }
+    workqueue_shut_down(q);
+    workqueue_join_workers(q);
+    ck_assert_int_eq(live_workers, 0);
+    workqueue_free(q);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("workqueue");
@@ -208,6 +256,7 @@ int main(void)
     tcase_add_test(t, a_held_key_comes_after_its_hold);
     tcase_add_test(t, concurrency);
     tcase_add_test(t, shutdown_drains);
+    tcase_add_test(t, workers_follow_the_load);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
