@@ -326,6 +326,16 @@ static void request_confinement(const struct component *component, const struct 
         unsetenv(FINGERPRINT_VARIABLE);
 }
 
+/* By default each thread keeps up to 240 KB of freed memory, and mallopt() cannot change that. The
+ * user's own value wins. containerd and the agent would pass ours on to many other programs. */
+static void limit_thread_caches(const struct component *component)
+{
+    if (one_of(component->name, "etcd-lite,apiserver"))
+        setenv("GLIBC_TUNABLES", "glibc.malloc.tcache_max=80:glibc.malloc.tcache_count=127", 0);
+    else if (!one_of(component->name, "containerd,agent"))
+        setenv("GLIBC_TUNABLES", "glibc.malloc.tcache_max=80", 0);
+}
+
 void component_exec(const struct component *component, const struct machine *machine,
                     struct error **err)
 {
@@ -344,6 +354,7 @@ void component_exec(const struct component *component, const struct machine *mac
     const cJSON *variable;
     cJSON_ArrayForEach (variable, variables)
         setenv(variable->string, variable->valuestring, 1);
+    limit_thread_caches(component);
     if (component_is_confined(component, machine))
         request_confinement(component, machine);
     cleanup_json cJSON *command = component_command(component, machine);

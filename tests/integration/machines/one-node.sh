@@ -8,6 +8,9 @@ cd "$(dirname "$0")/../../.." || exit 1
 start_machines one=192.0.2.10 two=192.0.2.20
 must "init" on one skiff init --disable ingress
 import_busybox one >/dev/null
+environment_of() { on one sh -c "tr '\\0' '\\n' </proc/\$(systemctl show --property=MainPID --value skiff-$1)/environ"; }
+check_output "the kubelet starts with small thread caches" 'GLIBC_TUNABLES=glibc.malloc.tcache_max' environment_of kubelet
+check_lacks "containerd, which starts the containers, does not" GLIBC_TUNABLES environment_of containerd
 
 echo "-- shutdown"
 # The unit's own timeout is shorter than the pod needs, so that the kubelet has to extend it.
