@@ -45,7 +45,7 @@ void aio_expect_log(size_t bytes)
     atomic_store(&expected, bytes);
 }
 
-/* The file is opened with O_DSYNC, so every call is a flush. */
+/* libraft 0.15 opens the file with O_DSYNC, so every call is a flush. */
 static bool write_zeros(int fd, off_t offset, off_t len)
 {
     static const char zeros[65536];
@@ -90,6 +90,14 @@ int __wrap_uv_fs_open(uv_loop_t *loop, uv_fs_t *req, const char *path, int flags
     if (no_fsync_enabled())
         flags &= ~(O_SYNC | O_DSYNC);
     return __real_uv_fs_open(loop, req, path, flags, mode, cb);
+}
+
+/* libraft 0.22 asks for the flush with each write, and not when it opens the file. */
+int __wrap_io_submit(aio_context_t context, long count, struct iocb **requests)
+{
+    for (long i = 0; no_fsync_enabled() && i < count; i++)
+        requests[i]->aio_rw_flags &= ~RWF_DSYNC;
+    return (int)syscall(SYS_io_submit, context, count, requests);
 }
 
 /* libraft calls these two without a callback, and uses only what they return. */

@@ -20,11 +20,11 @@ waiting_threads() { comm -12 <(threads_calling io_destroy) <(threads_calling 'io
 
 trace 1
 check_empty "no thread that writes the log waits for io_destroy" waiting_threads
-check "segments are opened for synchronous writes" grep -E 'open-[0-9]+".*O_DSYNC' "$DIR/calls1"
+check "segments are written synchronously" grep -E 'open-[0-9]+".*O_DSYNC|RWF_DSYNC.*/open-[0-9]+>' "$DIR/calls1"
 check "they are filled with zeros" grep -E 'pwritev\(.*/open-[0-9]+>' "$DIR/calls1"
 check "libraft flushes its directory" grep -E 'fsync\(.*/member/raft>' "$DIR/calls1"
 check "the store flushes its own" grep -E 'fsync\(.*/m1>' "$DIR/calls1"
 
 trace 2 --unsafe-no-fsync
-check_lacks "with --unsafe-no-fsync, nothing waits for the disk" 'sync\(|O_D?SYNC' cat "$DIR/calls2"
+check_lacks "with --unsafe-no-fsync, nothing waits for the disk" 'sync\(|_D?SYNC' cat "$DIR/calls2"
 finish
