@@ -21,7 +21,12 @@ memory_figures "Memory with Events"
 [[ $SIDE == skiff ]] || return 0
 stop_program controller-manager
 : >"$LOGS/controller-manager.log"
+deployments=/apis/apps/v1/namespaces/team-001/deployments
+api_merge $deployments/small-1 '{"spec":{"replicas":11}}' || return
 begin_measuring
 start_controller-manager && wait_until grep -q 'Started controllers' "$LOGS/controller-manager.log" || return
 end_measuring "The controller-manager restarts" 1 restart
+watch_until $deployments small-1 '.status.replicas == 11' || return
+figure "  seconds until a scaled Deployment has its pod" "$(quotient $(($(now_ms) - BEGAN_MS)) 1000 1)"
+api_merge $deployments/small-1 '{"spec":{"replicas":10}}' || return
 figure "  its peak of resident memory, MB" "$(awk '/^VmHWM/ {printf "%d", $2 / 1024}' "/proc/${PID[controller-manager]}/status")"
