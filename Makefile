@@ -6,7 +6,7 @@
 #   make release        all of these for amd64 and arm64 in build/release, with checksums and an SBOM; make test-release builds it twice
 #   make install        the packages' files without a package manager (DESTDIR=... PREFIX=/usr)
 #   make test           unit tests, linters and the main suites (SUITE='unit e2e-flow' chooses any); make test-all: all suites
-#   make bench          figures beside the peers
+#   make bench          figures beside the peers (AGAINST=previous, or a version or a commit, adds that release)
 #   make test-vm        virtual machines: as hosts of the sandbox, with the package on Debian 13, and on arm64 (long without KVM)
 #   make test-debian    the README's commands on a bare Debian 12 and 13; unit tests on the other release, and a store of members of both
 #   make test-upgrade   upgrades a sandbox of the previous release, built from the git history (FROM=VERSION chooses another)

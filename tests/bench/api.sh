@@ -7,6 +7,8 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/bench/lib.sh
 . tests/bench/cgroups.sh
 . tests/tools/control-plane.sh
+. tests/bench/against.sh
+build_earlier etcd-lite apiserver
 PORT=${PORT:-31300} WATCHERS=${WATCHERS:-1000} EVENTS=${EVENTS:-200}
 work=$(mktemp -d)
 CP_DIR=$work/cp CP_PORT=$PORT CP_STORE=${STORE:-lite} API=https://127.0.0.1:$((PORT + 10))
@@ -109,6 +111,19 @@ show() { # members
             "$([ "$((ours[3] + theirs[3]))" = 0 ] || echo "  (failed: ${ours[3]}, ${theirs[3]})")"
     done
     echo
+    [ -n "$EARLIER" ] || return 0
+    printf '%-36s %9s %12s %9s %9s %7s\n' "" Skiff "$EARLIER_NAME" p50 p99 times
+    for i in "${!ROWS[@]}"; do
+        awk -v row="${ROWS[i]}" '{printf "%-36s %9s %12s %9s %9s %7.2f%s\n", row, $1, $5, $6, $7, $5 ? $1 / $5 : 0, $8 ? "  (failed: " $8 ")" : ""}' \
+            <<<"${result[skiff-$i]} ${result[earlier-$i]}"
+    done
+    echo
+}
+earlier() { # members
+    [ -n "$EARLIER" ] || return 0
+    with_earlier start "$1"
+    measure earlier
+    stop
 }
 # The same on kube-apiserver and etcd.
 peer() { # members
@@ -123,11 +138,13 @@ peer() { # members
     stop
 }
 peer 1
+earlier 1
 start 1
 measure skiff
 show 1
 stop
 peer 3
+earlier 3
 start 3
 measure skiff
 show 3

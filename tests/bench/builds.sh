@@ -2,12 +2,16 @@
 # Compares builds of Skiff: the CPU time of the apiserver and the store for each request. The builds take turns.
 # Each figure is the median and the range of the rounds. Ranges that overlap show no difference.
 #   BUILDS='DIRECTORY...'   the programs to compare with build/bin; default: a build without the hardening flags
+#   AGAINST=previous        compare with that release, version or commit instead of the default
 #   ROUNDS=5
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/bench/lib.sh
 . tests/tools/control-plane.sh
+. tests/bench/against.sh
+build_earlier etcd-lite apiserver
+[ -z "$EARLIER" ] || BUILDS+=" ${EARLIER#"$PWD"/}/build/bin"
 if [ -z "${BUILDS:-}" ]; then
     make -s -j"$(nproc)" BUILD=build/unhardened HARDENING= apiserver etcd-lite >/dev/null || exit 1
 fi
@@ -53,5 +57,5 @@ echo "   microseconds of CPU time per request: median (range)"
 for build in "${builds[@]}"; do
     # shellcheck disable=SC2086
     for case in "${CASES[@]}"; do printf '%26s' "$(median_and_range ${costs[$build $case]})"; done
-    echo "   $build"
+    if [ "$PWD/$build" = "$EARLIER/build/bin" ]; then echo "   $EARLIER_NAME"; else echo "   $build"; fi
 done

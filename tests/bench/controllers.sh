@@ -7,6 +7,8 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/bench/lib.sh
 . tests/bench/cgroups.sh
 . tests/tools/control-plane.sh
+. tests/bench/against.sh
+build_earlier etcd-lite apiserver controller-manager
 . tests/conformance/kubernetes.sh
 PORT=${PORT:-31400}
 work=$(mktemp -d)
@@ -71,6 +73,7 @@ measure() { # name, store (lite: Skiff's API; etcd: Kubernetes'), command of a c
 }
 
 measure skiff lite build/bin/controller-manager
+[ -z "$EARLIER" ] || with_earlier measure earlier lite "$EARLIER/build/bin/controller-manager"
 unlimited=(--kube-api-qps=10000 --kube-api-burst=10000)
 if [ -x build/conformance/kubernetes/bin/kube-controller-manager ]; then
     measure mixed lite build/conformance/kubernetes/bin/kube-controller-manager "${unlimited[@]}"
@@ -79,11 +82,11 @@ elif [ -x build/conformance/kube-controller-manager ]; then # 1.20
     measure mixed lite build/conformance/kube-controller-manager --port=0 "${unlimited[@]}"
 fi
 
-row() { printf '%-46s %8s %16s %12s\n' "$@"; }
-figure() { row "$1" "${result[skiff-$2]:--}" "${result[mixed-$2]:--}" "${result[kubernetes-$2]:--}"; }
+row() { printf '%-46s %8s %16s %12s %10s\n' "$@"; }
+figure() { row "$1" "${result[skiff-$2]:--}" "${result[mixed-$2]:--}" "${result[kubernetes-$2]:--}" "${EARLIER:+${result[earlier-$2]:--}}"; }
 echo "Controllers (nodes exist in the API alone)"
-row controller-manager Skiff Kubernetes Kubernetes
-row "API and store" Skiff Skiff Kubernetes
+row controller-manager Skiff Kubernetes Kubernetes "$EARLIER_NAME"
+row "API and store" Skiff Skiff Kubernetes "$EARLIER_NAME"
 labels=("parallel StatefulSet of 100" "Job of 1,000 completions, 50 at once" "DaemonSet over 1,000 nodes")
 for i in 0 1 2; do
     figure "${labels[i]}: pods/s" "rate$i"

@@ -6,6 +6,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/bench/cgroups.sh
+. tests/bench/against.sh
 IDLE=${MEMORY_SECONDS:-30}
 KUBERNETES=build/conformance/kubernetes/bin
 
@@ -34,8 +35,8 @@ start() {
     CP_PIDS+=($!)
 }
 
-one_machine() { # Skiff or Kubernetes
-    local prefix=build/bin/ kubelet=(build/bin/kubelet --cni-conf-dir=/run/cni --cgroup-root=/) proxy_flags=() group pid
+one_machine() { # Kubernetes; or a heading and the directory of Skiff's programs
+    local prefix=$2/ kubelet=("$2/kubelet" --cni-conf-dir=/run/cni --cgroup-root=/) proxy_flags=() group pid
     . tests/tools/control-plane.sh
     work=$(mktemp -d)
     trap 'control_plane_stop; rm -rf "$work"' EXIT
@@ -44,7 +45,8 @@ one_machine() { # Skiff or Kubernetes
     {
         CP_SINGLE=1 CP_DIR=$work CP_PORT=31500 CP_STORE=lite API=https://127.0.0.1:31510
         CP_APISERVER_FLAGS=("--authorization-mode=Node,RBAC" --advertise-address=10.89.0.21)
-        [[ $1 == Skiff ]] || CP_STORE=etcd CP_APISERVER_PROGRAM=$KUBERNETES/kube-apiserver
+        CP_APISERVER_PROGRAM=$2/apiserver CP_STORE_PROGRAM=$2/etcd-lite
+        [[ $1 != Kubernetes ]] || CP_STORE=etcd CP_APISERVER_PROGRAM=$KUBERNETES/kube-apiserver
     }
     if [[ $1 == Kubernetes ]]; then
         prefix=$KUBERNETES/kube-
@@ -91,11 +93,14 @@ if (($#)); then
     exit
 fi
 failed=0
-tests/tools/apart bash "$0" one_machine Skiff || failed=1
+build_earlier etcd-lite apiserver scheduler controller-manager kubelet kube-proxy
+tests/tools/apart bash "$0" one_machine Skiff build/bin || failed=1
+[[ -z $EARLIER ]] || tests/tools/apart bash "$0" one_machine "$EARLIER_NAME" "$EARLIER/build/bin" || failed=1
 if [[ -x $KUBERNETES/kubelet ]]; then
     tests/tools/apart bash "$0" one_machine Kubernetes || failed=1
 else
     echo "(Kubernetes is not measured: \`tests/conformance/build servers\` installs it)"
 fi
 deploy/dependencies/tools && deploy/images/build && tests/tools/apart bash "$0" sandbox || failed=1
+[[ -z $EARLIER ]] || echo "(the sandbox is not compared with $EARLIER_NAME)"
 exit $failed

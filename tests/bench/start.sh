@@ -4,6 +4,8 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/bench/lib.sh
 . tests/tools/control-plane.sh
+. tests/bench/against.sh
+build_earlier etcd-lite apiserver
 work=$(mktemp -d)
 spin() { until "$@" >/dev/null 2>&1; do :; done; }
 readyz() { curl -sf --max-time 1 --cacert "$CP_DIR/pki/ca.crt" "$API/readyz"; }
@@ -32,12 +34,14 @@ measure() { # store, members, with apiserver (yes/no)
     done
     median "${runs[@]}"
 }
-echo "Start to ready (ms, median of 5)"
-printf '%-52s %8s\n' "etcd-lite, 1 member, to healthy" "$(measure lite 1 no)"
-printf '%-52s %8s\n' "etcd-lite, 3 members, to healthy" "$(measure lite 3 no)"
-printf '%-52s %8s   (budget 300; Kubernetes 4400)\n' "etcd-lite, 1 member, and apiserver, to /readyz" "$(measure lite 1 yes)"
-printf '%-52s %8s\n' "etcd-lite, 3 members, and apiserver, to /readyz" "$(measure lite 3 yes)"
-printf '%-52s %8s\n' "etcd, 1 member, to healthy" "$(measure etcd 1 no)"
-printf '%-52s %8s\n' "etcd, 3 members, to healthy" "$(measure etcd 3 no)"
-printf '%-52s %8s\n' "etcd, 3 members, and apiserver, to /readyz" "$(measure etcd 3 yes)"
+row() { printf '%-52s %8s %10s   %s\n' "$@"; }
+compare() { row "$1" "$(measure "${@:2:3}")" "${EARLIER:+$(with_earlier measure "${@:2:3}")}" "${5:-}"; } # label, measure's arguments, note
+row "Start to ready (ms, median of 5)" "${EARLIER:+Skiff}" "$EARLIER_NAME"
+compare "etcd-lite, 1 member, to healthy" lite 1 no
+compare "etcd-lite, 3 members, to healthy" lite 3 no
+compare "etcd-lite, 1 member, and apiserver, to /readyz" lite 1 yes "(budget 300; Kubernetes 4400)"
+compare "etcd-lite, 3 members, and apiserver, to /readyz" lite 3 yes
+row "etcd, 1 member, to healthy" "$(measure etcd 1 no)"
+row "etcd, 3 members, to healthy" "$(measure etcd 3 no)"
+compare "etcd, 3 members, and apiserver, to /readyz" etcd 3 yes
 rm -rf "$work"

@@ -60,7 +60,7 @@ answers() { curl -fso /dev/null "http://127.0.0.1:$1"; }
 
 # shellcheck disable=SC2034 # figure reads HEADING
 measure_proxy() {
-    local before seconds=${SCALE_IDLE_SECONDS:-30} HEADING=kube-proxy program=build/bin/kube-proxy changes=(40 0.03)
+    local before seconds=${SCALE_IDLE_SECONDS:-30} HEADING=kube-proxy program=$BIN/kube-proxy changes=(40 0.03)
     [[ $SIDE == skiff ]] || program=$KUBERNETES_BIN/kube-proxy changes=(4 3)
     jq -n --arg kubeconfig "$KUBECONFIG" '{apiVersion: "kubeproxy.config.k8s.io/v1alpha1", kind: "KubeProxyConfiguration",
         mode: "nftables", clientConnection: {kubeconfig: $kubeconfig}, hostnameOverride: "node-1", clusterCIDR: "10.128.0.0/9",
@@ -81,7 +81,7 @@ measure_proxy() {
 table_has_endpoints() { nft list table ip kube-proxy 2>/dev/null | grep -c '10\.201\.0\.1' >/dev/null; }
 
 measure_dns() {
-    start_program dns build/bin/dns --kubeconfig="$KUBECONFIG" --bind-address=127.0.0.1 --port=31553 --upstream=127.0.0.1:31554 \
+    start_program dns "$BIN/dns" --kubeconfig="$KUBECONFIG" --bind-address=127.0.0.1 --port=31553 --upstream=127.0.0.1:31554 \
         --metrics-port=31555
     wait_until answers 31555/readyz && measure_changes dns 40 0.03 && stop_program dns
 }
@@ -89,6 +89,7 @@ measure_dns() {
 # In a copy of its image's files, as its pod would run.
 measure_ingress() {
     local root=$LOGS/ingress-root
+    [[ $BIN == build/bin ]] || { echo "(the ingress controller is not compared with $SIDE_NAME)" && return; }
     deploy/images/build ingress_controller >&2 && cp -a build/images/ingress_controller.rootfs "$root" &&
         mkdir -p "$root$CP_DIR" && cp -r "$CP_DIR/pki" "$root$CP_DIR" && chown -R 1000 "$root"/{run,tmp} "$root$CP_DIR" || return
     install -o 1000 /dev/null "$LOGS/ingress-controller.log" # nginx opens its standard output again

@@ -3,7 +3,7 @@
 changes=50 slices=/apis/discovery.k8s.io/v1/namespaces/service/endpointslices
 all_ready="[.items[].endpoints[]? | select(.conditions.ready)] | length == $LOAD"
 create_namespace service && api_post /api/v1/namespaces/service/services "$(service web)" || return
-[[ $SIDE != skiff ]] || start_program dns build/bin/dns --kubeconfig="$KUBECONFIG" --bind-address=127.0.0.1 --port=31553 \
+[[ $SIDE != skiff ]] || start_program dns "$BIN/dns" --kubeconfig="$KUBECONFIG" --bind-address=127.0.0.1 --port=31553 \
     --upstream=127.0.0.1:31554 --metrics-port=0
 begin_measuring
 api_post /apis/apps/v1/namespaces/service/deployments "$(workload web "\"replicas\":$LOAD")" &&

@@ -6,6 +6,12 @@ KUBERNETES_BIN=build/conformance/kubernetes/bin
 declare -A PID
 UNLIMITED=(--kube-api-qps=100000 --kube-api-burst=100000)
 
+# To the cases, an earlier release is the side "skiff" with its programs in another directory, BIN.
+choose_side() {
+    SIDE=$1 SIDE_NAME=$1 BIN=build/bin
+    [[ $1 != earlier ]] || SIDE=skiff SIDE_NAME=${EARLIER_NAME//\//-} BIN=$EARLIER/build/bin
+}
+
 start_program() { # name, command...
     in_own_group "${@:2}" >>"$LOGS/$1.log" 2>&1 &
     PID[$1]=$!
@@ -20,7 +26,7 @@ stop_program() { # name
 api_listens() { { : <>"/dev/tcp/127.0.0.1/${API##*:}"; } 2>/dev/null; }
 
 start_apiserver() {
-    local program=build/bin/apiserver
+    local program=$BIN/apiserver
     # shellcheck disable=SC2034 # control_plane_apiserver reads it
     local CP_APISERVER_FLAGS=(--token-auth-file="$CP_DIR/tokens.csv" '--authorization-mode=Node,RBAC' --enable-admission-plugins=NodeRestriction)
     [[ $SIDE != kubernetes ]] || { program=$KUBERNETES_BIN/kube-apiserver && CP_APISERVER_FLAGS+=(--endpoint-reconciler-type=none); }
@@ -33,7 +39,7 @@ start_apiserver() {
 }
 
 start_client() { # name, flags...
-    local command=("build/bin/$1")
+    local command=("$BIN/$1")
     [[ $SIDE == skiff ]] || command=("$KUBERNETES_BIN/kube-$1" "${UNLIMITED[@]}")
     start_program "$1" "${command[@]}" --kubeconfig="$KUBECONFIG" --leader-elect=false --secure-port=0 "${@:2}"
 }
@@ -68,11 +74,11 @@ no_node_is_tainted() { [[ $(api_raw /api/v1/nodes | grep -c '"taints"') == 0 ]];
 
 # shellcheck disable=SC2034 # tests/tools/control-plane.sh reads the CP_ variables
 cluster_start() {
-    LOGS=$PWD/build/scale/$SIDE-$NODES
-    CP_DIR=$LOGS CP_PORT=31500 CP_SINGLE=1 CP_STORE=lite API=https://127.0.0.1:31510
+    LOGS=$PWD/build/scale/$SIDE_NAME-$NODES
+    CP_DIR=$LOGS CP_PORT=31500 CP_SINGLE=1 CP_STORE=lite CP_STORE_PROGRAM=$BIN/etcd-lite API=https://127.0.0.1:31510
     [[ $SIDE != kubernetes ]] || CP_STORE=etcd
     rm -rf "$LOGS" && control_plane_pki "$CP_DIR/pki"
-    [[ -z ${SCALE_STORE:-} ]] || { mkdir -p "$SCALE_STORE/$SIDE-$NODES" && ln -s "$(realpath "$SCALE_STORE/$SIDE-$NODES")" "$CP_DIR/m0"; }
+    [[ -z ${SCALE_STORE:-} ]] || { mkdir -p "$SCALE_STORE/$SIDE_NAME-$NODES" && ln -s "$(realpath "$SCALE_STORE/$SIDE_NAME-$NODES")" "$CP_DIR/m0"; }
     export KUBECONFIG=$CP_DIR/pki/admin.kubeconfig ETCD_QUOTA_BACKEND_BYTES=$((8 << 30))
     CURL=(curl -sS --max-time 120 --cacert "$CP_DIR/pki/ca.crt" --cert "$CP_DIR/pki/admin.crt" --key "$CP_DIR/pki/admin.key")
     TOKEN=$(openssl rand -hex 8)

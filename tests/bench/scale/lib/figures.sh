@@ -4,7 +4,7 @@ declare -A FIGURE CPU_BEFORE
 ROWS=() COLUMNS_SEEN=()
 
 figure() { # label, value
-    local row=$CASE$'\t'${HEADING:-}$'\t'$1 column="$SIDE $NODES"
+    local row=$CASE$'\t'${HEADING:-}$'\t'$1 column="$SIDE_NAME $NODES"
     [[ -v FIGURE[$row] ]] || ROWS+=("$row")
     [[ -v FIGURE[$column] ]] || COLUMNS_SEEN+=("$column")
     FIGURE[$row]=1 FIGURE[$column]=1 FIGURE[$row$column]=$2
