@@ -6,6 +6,7 @@
 #include "common/base/sort.h"
 #include "common/base/text.h"
 #include "common/json/json_arena.h"
+#include <endian.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -265,13 +266,15 @@ size_t json_utf8_length(const char *text, size_t n)
 size_t json_plain_length(const char *text, size_t len)
 {
     /* Eight at a time: the highest bit of a byte gets set where it is below ' ', '"', '\\' or no
-     * ASCII (and perhaps of those beside such a one). */
+     * ASCII (and perhaps of those after such a one). */
     const uint64_t ones = 0x0101010101010101;
     size_t n = 0;
     for (uint64_t w; n + sizeof(w) <= len; n += sizeof(w)) {
         memcpy(&w, text + n, sizeof(w));
-        if ((w | (w - ones * ' ') | ((w ^ ones * '"') - ones) | ((w ^ ones * '\\') - ones)) & ones * 0x80)
-            break;
+        w = le64toh(w);
+        uint64_t special = (w | (w - ones * ' ') | ((w ^ ones * '"') - ones) | ((w ^ ones * '\\') - ones)) & ones * 0x80;
+        if (special)
+            return n + (size_t)__builtin_ctzll(special) / 8;
     }
     while (n < len && (unsigned char)text[n] >= ' ' && (unsigned char)text[n] < 0x80 && text[n] != '"' &&
            text[n] != '\\')
@@ -372,7 +375,33 @@ static void print_number(const cJSON *v, struct buf *b)
     }
 }
 
-void json_print(const cJSON *o, struct buf *b)
+/* The functions below leave out the buffer's final NUL, which json_print() adds once. */
+static inline void print_char(char c, struct buf *b)
+{
+    if (b->len + 2 > b->cap)
+        buf_reserve(b, 1);
+    b->data[b->len++] = c;
+}
+
+/* Nearly all strings are short and need no escapes: those are checked and copied in one pass. */
+static void print_text(const char *text, struct buf *b)
+{
+    enum { SHORT = 48 };
+    if (b->len + SHORT + 3 <= b->cap) {
+        char *out = b->data + b->len;
+        size_t n = 0;
+        for (signed char c; n < SHORT && (c = (signed char)text[n]) >= ' ' && c != '"' && c != '\\';)
+            out[++n] = c;
+        if (!text[n]) {
+            out[0] = out[n + 1] = '"';
+            b->len += n + 2;
+            return;
+        }
+    }
+    json_print_string(text, strlen(text), b);
+}
+
+static void print_value(const cJSON *o, struct buf *b)
 {
     switch (o ? o->type & 0xff : cJSON_NULL) {
     case cJSON_False:
@@ -385,34 +414,40 @@ void json_print(const cJSON *o, struct buf *b)
         print_number(o, b);
         break;
     case cJSON_String:
-        json_print_string(o->valuestring, strlen(o->valuestring), b);
+        print_text(o->valuestring, b);
         break;
     case cJSON_Raw:
         buf_adds(b, o->valuestring);
         break;
     case cJSON_Array:
-        buf_addc(b, '[');
+        print_char('[', b);
         for (const cJSON *c = o->child; c; c = c->next) {
-            json_print(c, b);
+            print_value(c, b);
             if (c->next)
-                buf_addc(b, ',');
+                print_char(',', b);
         }
-        buf_addc(b, ']');
+        print_char(']', b);
         break;
     case cJSON_Object:
-        buf_addc(b, '{');
+        print_char('{', b);
         for (const cJSON *c = o->child; c; c = c->next) {
-            json_print_string(c->string, strlen(c->string), b);
-            buf_addc(b, ':');
-            json_print(c, b);
+            print_text(c->string, b);
+            print_char(':', b);
+            print_value(c, b);
             if (c->next)
-                buf_addc(b, ',');
+                print_char(',', b);
         }
-        buf_addc(b, '}');
+        print_char('}', b);
         break;
     default:
         buf_adds(b, "null");
     }
+}
+
+void json_print(const cJSON *o, struct buf *b)
+{
+    print_value(o, b);
+    b->data[b->len] = '\0';
 }
 
 void json_print_sorted(const cJSON *o, struct buf *b)

@@ -36,6 +36,12 @@ static _Thread_local struct {
     int pieces; /* given out from this chunk */
 } filling;
 
+/* Pieces that a thread has freed in a row, and not yet subtracted from their chunk's count. */
+static _Thread_local struct {
+    struct chunk *chunk;
+    int pieces;
+} freed;
+
 static char *start_of(const struct chunk *chunk)
 {
     return mapping + (chunk - chunks) * CHUNK_BYTES;
@@ -72,9 +78,18 @@ static struct chunk *take_chunk(void)
     return chunk;
 }
 
+static void subtract_freed(void)
+{
+    if (freed.chunk)
+        drop_pieces(freed.chunk, freed.pieces);
+    freed.chunk = NULL;
+    freed.pieces = 0;
+}
+
 /* With NULL, the thread uses malloc until it enters again. */
 static void switch_to(struct chunk *chunk)
 {
+    subtract_freed();
     if (filling.chunk)
         drop_pieces(filling.chunk, BEING_FILLED - filling.pieces);
     filling.entered = chunk != NULL;
@@ -103,10 +118,17 @@ void *json_arena_alloc(size_t size)
 static void free_piece(void *piece)
 {
     uintptr_t offset = (uintptr_t)piece - (uintptr_t)mapping;
-    if (offset < JSON_ARENA_BYTES)
-        drop_pieces(&chunks[offset / CHUNK_BYTES], 1);
-    else
+    if (offset >= JSON_ARENA_BYTES) {
         free(piece);
+        return;
+    }
+    struct chunk *chunk = &chunks[offset / CHUNK_BYTES];
+    if (chunk != freed.chunk)
+        subtract_freed();
+    freed.chunk = chunk;
+    freed.pieces++;
+    if (!filling.entered)
+        subtract_freed();
 }
 
 void json_arena_enable(void)

@@ -7,7 +7,7 @@ const struct json_fields *json_fields_find(const struct json_fields *fields, con
 {
     for (size_t i = 0; i < fields->child_count; i++) {
         const char *known = fields->children[i].name;
-        if (fields->children[i].name_len == len && !memcmp(known, name, len))
+        if (fields->children[i].name_len == len && *known == *name && !memcmp(known, name, len))
             return &fields->children[i];
     }
     return NULL;

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
-#include "common/base/text.h"
+#include "common/base/quick_hash.h"
 
 /* First come, first served, and never freed, whatever names clients make up. The names lie next to
  * each other, because a parser looks at hundreds of them and would otherwise wait for memory. */
@@ -28,7 +28,7 @@ static uint32_t add_to_pool(const char *key, size_t len)
 /* NULL: there is no room for it. */
 static char *share_key(const char *key, size_t len)
 {
-    uint32_t hash = fnv32(FNV32_START, key, len);
+    uint32_t hash = quick_hash(key, len);
     uint32_t tag = (hash & 0xff000000) | (uint32_t)len << 16;
     for (unsigned probe = 0; probe < PROBES; probe++) {
         _Atomic(uint32_t) *slot = &slots[(hash + probe) % SLOTS];

@@ -465,7 +465,9 @@ static bool parse_chosen(struct parser *p, cJSON *item, const struct json_fields
     skip_space(p);
     if (fields && fields->as_text)
         return keep_as_text(p, item);
-    if (!fields || !fields->child_count || (peek(p) != '{' && peek(p) != '['))
+    if (peek(p) != '{' && peek(p) != '[')
+        return begin_value(p, item); /* a hardened build clears parse_tree()'s 8 KB for each call */
+    if (!fields || !fields->child_count)
         return parse_tree(p, item);
     bool is_object = peek(p) == '{';
     begin_value(p, item);
