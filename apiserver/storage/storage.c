@@ -657,12 +657,21 @@ struct stored *storage_update(struct storage *s, const struct resource *r, const
         /* An update that changes nothing re-encrypts the object with the current key. */
         if (unchanged && !(object = json_parse(old->json, old->len, err)))
             return NULL;
-        cleanup_buf struct buf value = {0}, sealed = {0};
-        if (!u->delete_instead && !print_and_seal(c, key, object, &value, &sealed, err))
-            return NULL;
+        cleanup_buf struct buf value = {0};
+        cleanup_stored struct stored *draft = NULL; /* it lacks only its revision */
+        if (!u->delete_instead) {
+            buf_reserve(&value, old->len);
+            stored_print(object, &value);
+            draft = as_stored(r, key, 0, &value, object, err);
+            if (!draft || !encryption_seal(c->name, key, &value, err))
+                return NULL;
+        }
+        /* Freed before the wait, so that the next write reuses memory that is in the CPU's cache. */
+        json_cleanup(&object);
+        json_cleanup(&current);
         struct change change = {.key = key,
                                 .expect = old->revision,
-                                .value = u->delete_instead ? NULL : &sealed,
+                                .value = u->delete_instead ? NULL : &value,
                                 .ttl = ttl_of(c),
                                 .claims = u->claims,
                                 .claim_count = unchanged ? 0 : u->claim_count};
@@ -675,7 +684,7 @@ struct stored *storage_update(struct storage *s, const struct resource *r, const
                 notify_observer(&change, r, old, NULL, revision);
                 return stored_at_revision(old, revision);
             }
-            struct stored *made = as_stored(r, key, revision, &value, object, err);
+            struct stored *made = stored_at_revision(draft, revision);
             note_written(s, r, made);
             notify_observer(&change, r, old, made, revision);
             return made;
