@@ -13,11 +13,6 @@ struct walk {
 static bool visit_field(struct walk walk, const struct schema_field *field, cJSON *object)
 {
     cJSON *value = json_get(object, field->name);
-    if (walk.action == DROP_NULLS) {
-        if (cJSON_IsNull(value))
-            cJSON_Delete(cJSON_DetachItemViaPointer(object, value));
-        return false;
-    }
     if (value && !(walk.stored && zeros_is_empty_list(field, value)))
         return false;
     const cJSON *zero = zeros_value(field);
@@ -26,13 +21,26 @@ static bool visit_field(struct walk walk, const struct schema_field *field, cJSO
     return walk.action == FIND;
 }
 
+static void drop_null_members(const struct schema_type *type, cJSON *object)
+{
+    for (cJSON *member = object->child, *next; member; member = next) {
+        next = member->next;
+        const struct schema_field *field =
+            member->type & cJSON_NULL ? schema_field(type, member->string) : NULL;
+        if (field && field->flags & SCHEMA_ALWAYS)
+            cJSON_Delete(cJSON_DetachItemViaPointer(object, member));
+    }
+}
+
 static bool visit_struct(struct walk walk, const struct schema_type *type, cJSON *object)
 {
     if (!type || schema_is_custom(type) || !cJSON_IsObject(object))
         return false;
     if (object == walk.frozen)
         walk = (struct walk){.action = ADD_NULLS};
-    for (size_t i = 0; i < type->field_count; i++)
+    if (walk.action == DROP_NULLS)
+        drop_null_members(type, object);
+    for (size_t i = 0; walk.action != DROP_NULLS && i < type->field_count; i++)
         if (type->fields[i].flags & SCHEMA_ALWAYS && visit_field(walk, &type->fields[i], object))
             return true;
     EACH (member, object) {

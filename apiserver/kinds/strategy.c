@@ -62,12 +62,14 @@ static cJSON *confine_to_path(const struct resource *r, cJSON *asked, const cJSO
                               const char *path)
 {
     cJSON *merged = cJSON_CreateObject();
-    EACH (member, old) /* metadata, which is half of an object, is moved instead of copied */
-        cJSON_AddItemToArray(merged,
-                             same_text(member->string, "metadata")
-                                 ? cJSON_DetachItemFromObjectCaseSensitive(asked, "metadata")
-                                 : json_dup(member));
-    copy_field(merged, asked, path);
+    EACH (member, old) {
+        bool is_asked = same_text(member->string, "metadata") || same_text(member->string, path);
+        cJSON_AddItemToArray(
+            merged, is_asked ? cJSON_DetachItemFromObjectCaseSensitive(asked, member->string)
+                             : json_dup(member));
+    }
+    if (!json_get(old, path)) /* it is new, or lies deeper */
+        copy_field(merged, asked, path);
     if (r->status_keeps && same_text(r->status_keeps, "metadata"))
         restore_metadata(merged, old);
     else if (r->status_keeps)

@@ -28,7 +28,7 @@ struct node {
 
 static bool starts_with(const char *s, const char *prefix)
 {
-    return !strncmp(s, prefix, strlen(prefix));
+    return *s == *prefix && !strncmp(s, prefix, strlen(prefix));
 }
 
 static bool is_directive(const char *name)
@@ -341,6 +341,15 @@ static cJSON *merge_list(struct node n, cJSON *original, const cJSON *patch, str
     return list;
 }
 
+/* A new list with the elements of one that is about to be replaced. */
+static cJSON *take_elements(cJSON *list)
+{
+    cJSON *taken = cJSON_CreateArray();
+    taken->child = list->child;
+    list->child = NULL;
+    return taken;
+}
+
 /* $setElementOrder/x: merges x as well, then orders it. */
 static bool apply_set_order(struct node n, struct members *original, const cJSON *patch_list,
                             const cJSON *directive, struct error **err)
@@ -380,7 +389,7 @@ static bool apply_set_order(struct node n, struct members *original, const cJSON
     if (!list && !patch_list)
         return true;
     if (patch_list) {
-        cJSON *base = cJSON_IsArray(list) ? json_dup(list) : cJSON_CreateArray();
+        cJSON *base = cJSON_IsArray(list) ? take_elements(list) : cJSON_CreateArray();
         list = merge_list(child, base, patch_list, err);
         if (!list)
             return false;
@@ -437,7 +446,7 @@ static bool merge_member(struct node n, struct members *original, const cJSON *p
     if (cJSON_IsObject(p) && cJSON_IsObject(old) &&
         !(child.field && child.field->patch == SCHEMA_PATCH_REPLACE))
         return merge_map(child, old, p, err);
-    cJSON *value = cJSON_IsArray(p) && cJSON_IsArray(old) ? merge_list(child, json_dup(old), p, err)
+    cJSON *value = cJSON_IsArray(p) && cJSON_IsArray(old) ? merge_list(child, take_elements(old), p, err)
                                                           : copy_without_directives(child, p, err);
     if (!value)
         return false;

@@ -7,6 +7,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include "apiserver/schema/members.h"
 #include "common/base/buf.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -424,9 +425,9 @@ static int by_key(const void *a, const void *b)
 /* Of members with one name the last stays. Sorts, since a map may have very many. */
 static void drop_duplicate_keys(struct decoder *d, cJSON *o, const struct step *at)
 {
-    int n = cJSON_GetArraySize(o);
-    if (n < 2)
+    if (!members_may_repeat(o))
         return;
+    int n = cJSON_GetArraySize(o);
     struct item {
         cJSON *v;
         int order;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/schema/decode.h"
+#include "apiserver/schema/members.h"
 #include "common/base/buf.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
@@ -65,7 +66,7 @@ static void drop_in_object(cJSON *o, const struct step *at, struct strict_errors
 
 static void drop_duplicate_members(cJSON *v, const struct step *at, struct strict_errors *strict)
 {
-    if (cJSON_IsObject(v) && v->child && v->child->next)
+    if (cJSON_IsObject(v) && members_may_repeat(v))
         drop_in_object(v, at, strict);
     int i = 0;
     for (cJSON *c = v->child; c; c = c->next) {

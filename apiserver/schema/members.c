@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 
 enum { SMALL = 32 };
 
@@ -54,6 +55,19 @@ void members_remove(struct members *m, const char *name)
     cJSON_Delete(cJSON_DetachItemViaPointer(m->object, old));
     if (indexed(m))
         strmap_remove(&m->index, name);
+}
+
+bool members_may_repeat(const cJSON *object)
+{
+    int count = 0;
+    for (const cJSON *member = object->child; member; member = member->next) {
+        if (++count > SMALL / 2)
+            return true;
+        for (const cJSON *earlier = object->child; earlier != member; earlier = earlier->next)
+            if (same_text(earlier->string, member->string))
+                return true;
+    }
+    return false;
 }
 
 void members_clear(struct members *m)

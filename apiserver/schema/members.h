@@ -16,3 +16,5 @@ void members_set(struct members *m, const char *name, cJSON *item);
 void members_remove(struct members *m, const char *name);
 void members_clear(struct members *m);
 #define cleanup_members __attribute__((cleanup(members_clear)))
+/* False if the object is small and its members' names all differ, which saves sorting them. */
+bool members_may_repeat(const cJSON *object);

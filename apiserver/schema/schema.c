@@ -1,5 +1,6 @@
 /* Look-ups in the schema tables. */
 #include "apiserver/schema/schema.h"
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/schema/schema_internal.h"
@@ -68,11 +69,29 @@ static int compare_field(const void *key, const void *element)
     return strcmp(key, ((const struct schema_field *)element)->name);
 }
 
+/* A write looks up each member of its object several times. Names are shared (json_keys.c), so the
+ * two addresses find the position that the last search had. It is only a guess, and is checked. */
+static atomic_uchar *last_position(const struct schema_type *t, const char *name)
+{
+    enum { BITS = 12 };
+    static atomic_uchar positions[1 << BITS];
+    uint64_t both = (uint64_t)(uintptr_t)t << 16 ^ (uintptr_t)name;
+    return &positions[both * 0x9e3779b97f4a7c15 >> (64 - BITS)];
+}
+
 const struct schema_field *schema_field(const struct schema_type *t, const char *json_name)
 {
     if (!t || !json_name || !t->field_count)
         return NULL;
-    return array_search(json_name, t->fields, t->field_count, sizeof *t->fields, compare_field);
+    atomic_uchar *last = last_position(t, json_name);
+    size_t guess = atomic_load_explicit(last, memory_order_relaxed);
+    if (guess < t->field_count && !strcmp(t->fields[guess].name, json_name))
+        return &t->fields[guess];
+    const struct schema_field *field =
+        array_search(json_name, t->fields, t->field_count, sizeof *t->fields, compare_field);
+    if (field)
+        atomic_store_explicit(last, (unsigned char)(field - t->fields), memory_order_relaxed);
+    return field;
 }
 
 char *group_version_text(const char *group, const char *version)

@@ -340,11 +340,9 @@ static cJSON *attempt_deletion(void *userdata, cJSON *current, const struct stor
     json_cleanup(&d->object);
     cleanup_json cJSON *object = json_dup(current);
     d->outcome = delete_decide(r, object, d->options, err);
+    bool is_marked = d->outcome == DELETE_LATER && !json_equal(object, current);
     if (d->outcome == DELETE_FAILED ||
         (d->outcome != DELETE_PENDING && !admit_deletion(d, current, err)))
-        return NULL;
-    d->object = json_dup(object);
-    if (d->outcome == DELETE_PENDING || (d->outcome == DELETE_LATER && json_equal(object, current)))
         return NULL;
     if (d->outcome == DELETE_NOW) {
         d->u.delete_instead = true;
@@ -353,9 +351,9 @@ static cJSON *attempt_deletion(void *userdata, cJSON *current, const struct stor
         d->u.claims = d->claims.items;
         d->u.claim_count = d->claims.count;
     }
-    cJSON *out = object;
+    d->object = object;
     object = NULL;
-    return out;
+    return is_marked ? json_dup(d->object) : NULL;
 }
 
 bool delete_object(struct write *w, const struct delete_options *o, enum delete_outcome *outcome,

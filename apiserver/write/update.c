@@ -386,6 +386,31 @@ static char *decode_patched(struct write *w, const struct schema_type *type, cJS
                : NULL;
 }
 
+/* An object that refers to the members of another, but for one. */
+static cJSON *view_without(const cJSON *object, const char *name)
+{
+    cJSON *view = cJSON_CreateObject();
+    EACH (member, object)
+        if (!same_text(member->string, name))
+            cJSON_AddItemReferenceToObject(view, member->string, member);
+    return view;
+}
+
+/* A write to the status takes spec and managedFields, most of a pod, from the stored object. So
+ * they need not be copied, patched and decoded, unless the patch may name the spec and be refused
+ * for it. Returns a view of the rest, or NULL if the whole target is needed. */
+static cJSON *status_patch_target(const struct write *w, const cJSON *target, enum patch_kind kind,
+                                  const char *patch)
+{
+    const struct subresource *sub = w->req->subresource;
+    if (!sub || sub->confine != confine_to_status || kind == PATCH_JSON ||
+        schema_is_custom(w->r->type) || strstr(patch, "spec\"") || strstr(patch, "\\u"))
+        return NULL;
+    cJSON *view = view_without(target, "spec");
+    json_map_set(view, "metadata", view_without(json_get(target, "metadata"), "managedFields"));
+    return view;
+}
+
 cJSON *update_patched(struct write *w, const struct schema_type *type, const cJSON *target,
                       struct error **err)
 {
@@ -407,7 +432,8 @@ cJSON *update_patched(struct write *w, const struct schema_type *type, const cJS
     size_t len = 0;
     const char *body = httpd_body(w->req->http, &len);
     cleanup_strict_errors struct strict_errors strict = {0};
-    cJSON *patched = patch_apply_text(kind, type, target, body, len, &strict, err);
+    cleanup_json cJSON *part = status_patch_target(w, target, kind, body);
+    cJSON *patched = patch_apply_text(kind, type, part ? part : target, body, len, &strict, err);
     cleanup_free char *wrong = patched ? decode_patched(w, type, patched, kind, &strict) : NULL;
     if (!wrong)
         return patched;
