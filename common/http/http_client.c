@@ -19,6 +19,8 @@
 #define HEADERS_MAX ((size_t)128 << 10)
 #define TRUSTED_MS  10 /* a connection that was used just now is not looked at first */
 
+enum { HEADERS_USUAL = 400 }; /* bytes */
+
 /* --- kept connections --- */
 
 struct idle {
@@ -261,6 +263,8 @@ static int add_header_text(struct exchange *x, const char *p, size_t n)
         return 0;                                               /* trailers */
     if (x->r->headers.len + n > HEADERS_MAX || memchr(p, 0, n)) /* a NUL ends a line of ours */
         return -1;
+    if (!x->r->headers.cap)
+        buf_reserve(&x->r->headers, HEADERS_USUAL);
     buf_add(&x->r->headers, p, n);
     return 0;
 }

@@ -8,6 +8,8 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 
+enum { HEAD_USUAL = 300 }; /* bytes of a request's target and headers */
+
 /* In place. "%00" stays as it is, because strings end at NUL. */
 static void percent_decode(char *s, bool plus_is_space)
 {
@@ -34,6 +36,7 @@ struct httpd_request *httpd_request_new(struct httpd_response *response)
     r->connection = response->connection;
     r->response = response;
     r->method = "";
+    buf_reserve(&r->text, HEAD_USUAL);
     return r;
 }
 

@@ -15,6 +15,7 @@
 #include <unistd.h>
 #include "common/base/architecture.h"
 #include "common/base/mem.h"
+#include "common/base/quick_hash.h"
 #include "common/program/features.h"
 #include "common/program/metrics_refresh.h"
 
@@ -81,10 +82,7 @@ static struct series *series_get(struct metric *m, const char *labels)
         labels = "";
     struct series **slot = &m->plain;
     if (*labels) {
-        unsigned h = 5381;
-        for (const char *p = labels; *p; p++)
-            h = h * 33 + (unsigned char)*p;
-        slot = &m->series[h % SERIES_BUCKETS];
+        slot = &m->series[quick_hash(labels, strlen(labels)) % SERIES_BUCKETS];
         while (*slot && strcmp((*slot)->labels, labels))
             slot = &(*slot)->next;
     }

@@ -8,7 +8,9 @@ char *sha256_hex(const char *text)
     unsigned char digest[32] = {0};
     gnutls_hash_fast(GNUTLS_DIG_SHA256, text, strlen(text), digest);
     char *hex = mem_alloc(65);
-    for (int i = 0; i < 64; i++)
-        hex[i] = "0123456789abcdef"[digest[i / 2] >> (i % 2 ? 0 : 4) & 15];
+    for (size_t i = 0; i < sizeof digest; i++) {
+        hex[2 * i] = "0123456789abcdef"[digest[i] >> 4];
+        hex[2 * i + 1] = "0123456789abcdef"[digest[i] & 15];
+    }
     return hex;
 }
