@@ -1,6 +1,7 @@
 /* Which policies a write concerns, through which bindings and with which parameters. */
 #include <string.h>
 #include "apiserver/admission/policy.h"
+#include "apiserver/apply/unparsed.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
@@ -98,6 +99,10 @@ void invocations_find(struct admission_request *a, bool mutating, struct invocat
     out->bindings = policy_bindings_hold(mutating);
     out->policies = out->bindings && !is_exempt(a->r) ? policies_hold(mutating) : NULL;
     match_all(a, out->policies, out->bindings, out);
+    if (out->count) {
+        unparsed_sets_expand(a->object);
+        unparsed_sets_expand(a->old);
+    }
 }
 
 void invocations_clear(struct invocations *list)

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "apiserver/admission/evaluation.h"
 #include "apiserver/admission/webhook.h"
+#include "apiserver/apply/unparsed.h"
 
 bool webhook_matches(const struct webhook *h, struct admission_request *a,
                      const struct resource_list *served, const struct resource **shown,
@@ -13,7 +14,11 @@ bool webhook_matches(const struct webhook *h, struct admission_request *a,
         return true;
     if (!match_request(&h->match, a, served, shown, err))
         return false;
-    if (!*shown || !h->conditions.count)
+    if (!*shown)
+        return true;
+    unparsed_sets_expand(a->object);
+    unparsed_sets_expand(a->old);
+    if (!h->conditions.count)
         return true;
     cleanup_evaluation struct evaluation e = {.a = a};
     if (!evaluation_begin(&e, *shown, NULL, NULL, err))

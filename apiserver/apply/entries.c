@@ -60,6 +60,25 @@ struct entry *entries_ensure(struct entries *m, const char *manager, bool applie
     return entries_append(m, manager, applied, api_version, subresource);
 }
 
+void entry_parse(struct entry *e)
+{
+    cleanup_json cJSON *fields =
+        e->unparsed ? json_parse(e->unparsed, strlen(e->unparsed), NULL) : NULL;
+    struct fieldset *set = fields ? fieldset_from_json(fields) : NULL;
+    e->unparsed = NULL;
+    if (set) {
+        fieldset_free(e->set);
+        e->set = set;
+    }
+}
+
+static void add_fields_of(struct entry *to, struct entry *from)
+{
+    entry_parse(to);
+    entry_parse(from);
+    fieldset_add(to->set, from->set);
+}
+
 void entry_set_time(struct entry *e, const char *time)
 {
     char *copy = mem_strdup(time);
@@ -89,7 +108,7 @@ void entries_merge_duplicates(struct entries *m)
             m->items[kept++] = m->items[i];
             continue;
         }
-        fieldset_add(m->items[kept - 1].set, m->items[i].set);
+        add_fields_of(&m->items[kept - 1], &m->items[i]);
         entry_clear(&m->items[i]);
     }
     m->count = kept;
@@ -104,11 +123,15 @@ static bool read_entry(struct entries *m, const cJSON *e)
         strcmp(json_str_or(e, "fieldsType", ""), "FieldsV1") != 0)
         return false;
     const cJSON *fields = json_get(e, "fieldsV1");
-    struct fieldset *set = fields ? fieldset_from_json(fields) : fieldset_new();
-    if (set)
+    const char *unparsed = cJSON_IsRaw(fields) ? fields->valuestring : NULL;
+    struct fieldset *set = fields && !unparsed ? fieldset_from_json(fields) : fieldset_new();
+    if (!set)
+        return false;
+    struct entry *added =
         append_entry(m, json_str_or(e, "manager", ""), applied, api_version,
                      json_str_or(e, "subresource", ""), json_str_or(e, "time", ""), set);
-    return set != NULL;
+    added->unparsed = unparsed;
+    return true;
 }
 
 void entries_read(struct entries *m, const cJSON *list)
@@ -138,7 +161,7 @@ static void drop_empty_and_sort(struct entries *m)
 {
     size_t kept = 0;
     for (size_t i = 0; i < m->count; i++) {
-        if (fieldset_empty(m->items[i].set))
+        if (!m->items[i].unparsed && fieldset_empty(m->items[i].set))
             entry_clear(&m->items[i]);
         else
             m->items[kept++] = m->items[i];
@@ -167,7 +190,7 @@ static void merge_oldest_updaters(struct entries *m)
         oldest->manager = mem_strdup(ANCIENT);
         *oldest->subresource = '\0';
         entry_set_time(oldest, e->time);
-        fieldset_add(oldest->set, e->set);
+        add_fields_of(oldest, e);
         fieldset_free(e->set);
         e->set = fieldset_new();
         updaters--;
@@ -194,7 +217,8 @@ void entries_write(struct entries *m, cJSON *object)
         if (*e->time)
             json_map_set_str(out, "time", e->time);
         json_map_set_str(out, "fieldsType", "FieldsV1");
-        cJSON_AddItemToObject(out, "fieldsV1", fieldset_to_json(e->set));
+        cJSON_AddItemToObject(
+            out, "fieldsV1", e->unparsed ? cJSON_CreateRaw(e->unparsed) : fieldset_to_json(e->set));
         if (*e->subresource)
             json_map_set_str(out, "subresource", e->subresource);
         cJSON_AddItemToArray(list, out);

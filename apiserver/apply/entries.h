@@ -9,6 +9,8 @@ struct entry {
     char *time;   /* "" if the entry has none */
     bool applied; /* the operation is Apply, not Update */
     struct fieldset *set;
+    /* NULL, or the fields as text, borrowed from the list (unparsed.h). The set is then empty. */
+    const char *unparsed;
 };
 struct entries {
     struct entry *items;
@@ -28,6 +30,8 @@ struct entry *entries_ensure(struct entries *m, const char *manager, bool applie
                              const char *api_version, const char *subresource);
 /* Joins the sets of a manager that is listed twice. Reorders the entries. */
 void entries_merge_duplicates(struct entries *m);
+/* Moves unparsed fields into the set. If they are malformed, it stays empty. */
+void entry_parse(struct entry *e);
 void entry_set_time(struct entry *e, const char *time);
 /* Sets the object's managedFields. Drops the entries without fields, and merges the oldest Update
  * entries if there are too many. */

@@ -8,6 +8,7 @@
 #include "apiserver/apply/conflicts.h"
 #include "apiserver/apply/entries.h"
 #include "apiserver/apply/typed.h"
+#include "apiserver/apply/unparsed.h"
 #include "apiserver/apply/upgrade.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -62,22 +63,29 @@ static const cJSON *object_in(const struct ownership *o, const cJSON *object,
     return *made = converted;
 }
 
-/* Entries of versions that no longer exist are dropped. Returns whether the list had entries. */
+/* Makes an entry's set ready for use. That of a version that no longer exists becomes empty. */
+static void prepare_entry(const struct ownership *o, struct entry *e)
+{
+    const struct schema_type *type = type_in(o, e->api_version);
+    entry_parse(e);
+    if (type) {
+        upgrade_entry(type, e);
+        typed_reconcile(type, e->set);
+    } else {
+        fieldset_free(e->set);
+        e->set = fieldset_new();
+    }
+}
+
+/* Text in the writer's version stays unparsed until a change concerns it. Returns whether the list
+ * had entries. */
 static bool read_entries(struct ownership *o, const cJSON *list)
 {
     struct entries *m = &o->entries;
     entries_read(m, list);
-    for (size_t i = 0; i < m->count; i++) {
-        struct entry *e = &m->items[i];
-        const struct schema_type *type = type_in(o, e->api_version);
-        if (type) {
-            upgrade_entry(type, e);
-            typed_reconcile(type, e->set);
-        } else {
-            fieldset_free(e->set);
-            e->set = fieldset_new();
-        }
-    }
+    for (size_t i = 0; i < m->count; i++)
+        if (!m->items[i].unparsed || strcmp(m->items[i].api_version, o->who->api_version) != 0)
+            prepare_entry(o, &m->items[i]);
     return m->count > 0;
 }
 
@@ -167,6 +175,15 @@ static bool find_change(const struct ownership *o, const cJSON *before, const cJ
     return true;
 }
 
+/* False if the text has none of the set's top-level fields, such as "f:status". */
+static bool may_overlap(const char *unparsed, const struct fieldset *s)
+{
+    for (size_t i = 0; s && i < s->count; i++)
+        if (strstr(unparsed, s->children[i]->element))
+            return true;
+    return false;
+}
+
 /* Takes a change from the entries of one version. What they lose to it is added to `conflicts`,
  * unless that is NULL. */
 static void take_change(struct ownership *o, const char *api_version, const struct change *c,
@@ -176,6 +193,9 @@ static void take_change(struct ownership *o, const char *api_version, const stru
         struct entry *e = &o->entries.items[i];
         if (strcmp(e->api_version, api_version) != 0)
             continue;
+        if (e->unparsed &&
+            (may_overlap(e->unparsed, c->written) || may_overlap(e->unparsed, c->removed)))
+            prepare_entry(o, e);
         cleanup_fieldset struct fieldset *lost =
             conflicts ? fieldset_intersection(e->set, c->written) : NULL;
         if (!fieldset_empty(lost))
@@ -255,6 +275,8 @@ static bool record_update(struct ownership *o, const char *manager, const cJSON 
         return true;
     struct entry *own =
         entries_ensure(&o->entries, manager, false, o->who->api_version, o->who->subresource);
+    if (own->unparsed)
+        prepare_entry(o, own);
     fieldset_add(c.written, own->set);
     fieldset_free(own->set);
     own->set = c.written;
@@ -563,6 +585,9 @@ static bool equal_except(const cJSON *a, const cJSON *b, const char *except)
 bool managed_equal_but_for_times(const cJSON *a, const cJSON *b)
 {
     const cJSON *x = json_get(a, "metadata"), *y = json_get(b, "metadata");
-    return equal_except(a, b, "metadata") && equal_except(x, y, "managedFields") &&
-           entries_equal_but_for_times(json_get(x, "managedFields"), json_get(y, "managedFields"));
+    if (!equal_except(a, b, "metadata") || !equal_except(x, y, "managedFields"))
+        return false;
+    unparsed_sets_expand(a);
+    unparsed_sets_expand(b);
+    return entries_equal_but_for_times(json_get(x, "managedFields"), json_get(y, "managedFields"));
 }

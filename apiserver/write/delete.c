@@ -7,6 +7,7 @@
 #include <string.h>
 #include "apiserver/admission/admission.h"
 #include "apiserver/apply/empty_fields.h"
+#include "apiserver/apply/unparsed.h"
 #include "apiserver/crd/conversion.h"
 #include "apiserver/kinds/strategy.h"
 #include "apiserver/request/filter.h"
@@ -371,6 +372,8 @@ bool delete_object(struct write *w, const struct delete_options *o, enum delete_
     } else {
         d.u.change = attempt_deletion;
         d.u.userdata = &d;
+        if (!schema_is_custom(w->r->type) && !resource_converts(w->r))
+            d.u.fields = unparsed_sets_choice();
         cleanup_stored struct stored *s =
             storage_update(w->req->storage, w->stored, w->ns, w->name, &d.u, &why);
         char revision[24];

@@ -6,6 +6,7 @@
 #include "apiserver/admission/admission.h"
 #include "apiserver/apply/empty_fields.h"
 #include "apiserver/apply/managed.h"
+#include "apiserver/apply/unparsed.h"
 #include "apiserver/apply/zeros.h"
 #include "apiserver/auth/rbac.h"
 #include "apiserver/kinds/strategy.h"
@@ -40,6 +41,12 @@ static cJSON *confine_update(const struct update *u, cJSON *object, const cJSON 
     if (r->has_status)
         copy_field(object, old, "status");
     return object;
+}
+
+static bool writes_builtin_status(const struct write *w)
+{
+    const struct subresource *sub = w->req->subresource;
+    return sub && sub->confine == confine_to_status && !schema_is_custom(w->r->type);
 }
 
 static bool set_managers(struct update *u, cJSON *object, const cJSON *old, struct error **err)
@@ -239,6 +246,8 @@ struct stored *update_run(struct update *u, struct error **err)
         run_clear(&run);
         return NULL;
     }
+    if (writes_builtin_status(w) && !u->applies && !resource_converts(w->r))
+        u->u.fields = unparsed_sets_choice();
     struct stored *s = NULL;
     for (;; run.attempt++) {
         u->u.change = attempt_update;
@@ -402,9 +411,8 @@ static cJSON *view_without(const cJSON *object, const char *name)
 static cJSON *status_patch_target(const struct write *w, const cJSON *target, enum patch_kind kind,
                                   const char *patch)
 {
-    const struct subresource *sub = w->req->subresource;
-    if (!sub || sub->confine != confine_to_status || kind == PATCH_JSON ||
-        schema_is_custom(w->r->type) || strstr(patch, "spec\"") || strstr(patch, "\\u"))
+    if (!writes_builtin_status(w) || kind == PATCH_JSON || strstr(patch, "spec\"") ||
+        strstr(patch, "\\u"))
         return NULL;
     cJSON *view = view_without(target, "spec");
     json_map_set(view, "metadata", view_without(json_get(target, "metadata"), "managedFields"));
@@ -427,8 +435,10 @@ cJSON *update_patched(struct write *w, const struct schema_type *type, const cJS
         return NULL;
     }
     cleanup_json cJSON *copy = NULL;
-    if (kind == PATCH_JSON) /* which may test, replace or remove an empty field */
+    if (kind == PATCH_JSON) { /* which may test, replace or remove any field, also an empty one */
+        unparsed_sets_expand(target);
         target = empty_fields_view(type, target, &copy);
+    }
     size_t len = 0;
     const char *body = httpd_body(w->req->http, &len);
     cleanup_strict_errors struct strict_errors strict = {0};
