@@ -4,6 +4,7 @@
 #   BUILDS='DIRECTORY...'   the programs to compare with build/bin; default: a build without the hardening flags
 #   AGAINST=previous        compare with that release, version or commit instead of the default
 #   ROUNDS=5
+# BUILDS=./build/bin compares this build with itself, which shows how large a difference the machine alone makes.
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
