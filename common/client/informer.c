@@ -25,6 +25,7 @@
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
 #include "common/client/served.h"
+#include "common/client/retry.h"
 
 #define BACKOFF_MIN_MS 100
 #define BACKOFF_MAX_MS 5000
@@ -32,6 +33,7 @@
     1000 /* when nobody answers, which costs nobody anything: servers are back within a second or two */
 #define WATCH_MIN_S    300   /* watches are ended by the server after 5 to 10 minutes, spread by chance */
 #define SILENCE_MAX_MS 90000 /* bookmarks come each minute; a longer silence is a dead server */
+#define THROTTLED_QUIET_MS 30000 /* a server that has just started answers 429 while it loads */
 #define UNSERVED_MIN_MS 1000
 #define UNSERVED_MAX_MS 30000
 
@@ -521,6 +523,7 @@ static void *list_and_watch(void *arg)
 {
     struct informer *i = arg;
     int backoff = BACKOFF_MIN_MS;
+    int64_t failing_since_ms = 0;
     while (!stopped(i)) {
         cleanup_error struct error *err = NULL;
         int64_t started = time_monotonic_ms();
@@ -543,8 +546,18 @@ static void *list_and_watch(void *arg)
             worked = true;
         if (worked)
             backoff = BACKOFF_MIN_MS;
+        if (worked || time_monotonic_ms() - started > THROTTLED_QUIET_MS)
+            failing_since_ms = 0;
         if (ok && worked)
             continue;
+        if (!failing_since_ms)
+            failing_since_ms = time_monotonic_ms();
+        int asked_ms = err && err->code == 429 ? retry_pause_when_throttled(err) : 0;
+        if (asked_ms && time_monotonic_ms() - failing_since_ms < THROTTLED_QUIET_MS) {
+            log_debug(2, "The API server asks to wait", "resource", i->resource, "error", err->message);
+            pause_ms(i, asked_ms);
+            continue;
+        }
         if (err && (err->code == 410 || kube_error_is(err, "Expired") || kube_error_is(err, "Gone"))) {
             log_debug(1, "Listing again", "resource", i->resource, "why", err->message);
             if (!i->list_consistent) {
@@ -565,7 +578,10 @@ static void *list_and_watch(void *arg)
             if (i->saved)
                 fall_back_to_saved(i, err);
         }
-        pause_ms(i, backoff);
+        int pause = err && err->code == 0 ? retry_pause_when_unreachable(i->client, failing_since_ms, backoff) : backoff;
+        pause_ms(i, pause > asked_ms ? pause : asked_ms);
+        if (pause < backoff)
+            continue;
         int max = err && err->code == 0 ? REFUSED_MAX_MS : BACKOFF_MAX_MS;
         backoff = (int)backoff_double(backoff, max);
     }

@@ -23,6 +23,7 @@
 
 #define REQUEST_TIMEOUT_MS 30000
 #define READY_TIMEOUT_MS   3000
+#define THROTTLED_MAX_MS   5000
 #define IDLE_MAX           6
 #define IDLE_MS            30000
 
@@ -309,6 +310,27 @@ static bool send_with_failover(struct kube_client *c, struct http_request q, con
     }
 }
 
+/* A request that got 429 has had no effect. It is sent again if Retry-After asks for a short wait;
+ * a longer one is left to the caller's own retries, which hold no thread. */
+static bool send_with_retry_after(struct kube_client *c, struct http_request q, const char *path_and_query,
+                                  struct http_response *answer, struct error **err)
+{
+    int64_t began_ms = time_monotonic_ms(), timeout_ms = q.timeout_ms;
+    int64_t patience_ms = timeout_ms && timeout_ms / 2 < THROTTLED_MAX_MS ? timeout_ms / 2 : THROTTLED_MAX_MS;
+    while (send_with_failover(c, q, path_and_query, answer, err)) {
+        const char *header = answer->status == 429 ? http_header(answer, "Retry-After") : NULL;
+        int64_t seconds = header ? strtoll(header, NULL, 10) : 0, spent_ms = time_monotonic_ms() - began_ms;
+        if (seconds < 1 || seconds > (patience_ms - spent_ms) / 1000)
+            return true;
+        int64_t pause_ms = seconds * 1000 + time_monotonic_us() % 250; /* clients must not return in step */
+        http_response_clear(answer);
+        time_sleep_ms(pause_ms);
+        if (timeout_ms)
+            q.timeout_ms = (int)(timeout_ms - spent_ms - pause_ms);
+    }
+    return false;
+}
+
 bool kube_client_post_spans(void *client, const struct buf *request, int stop_fd, struct error **err)
 {
     struct kube_client *c = client;
@@ -369,7 +391,7 @@ static cJSON *exchange(struct kube_client *c, const char *method, const char *pa
     q.headers = buf_str(&headers);
     q.timeout_ms = timeout_ms;
     struct error *why = NULL;
-    bool ok = send_with_failover(c, q, path_and_query, &answer, &why);
+    bool ok = send_with_retry_after(c, q, path_and_query, &answer, &why);
     explicit_bzero(headers.data, headers.len);
     log_debug(6, "Request", "method", method, "path", path_and_query, "status", log_int(answer.status));
     cJSON *result = ok ? read_answer(&answer, method, path_and_query, &why) : NULL;

@@ -155,6 +155,9 @@ bool kube_servers_fail_over(struct kube_servers *s, const struct kube_server *fa
 {
     if (!s->monitored)
         return false;
+    cleanup_json cJSON *alternatives = deadline_ms ? list_alternatives(s, failed->url) : NULL;
+    if (!cJSON_GetArraySize(alternatives))
+        deadline_ms = 0; /* no check could find another server */
     pthread_mutex_lock(&s->lock);
     /* A check that is already running may have seen the server before it failed. */
     uint64_t awaited = s->checks_started + 1;

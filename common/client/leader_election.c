@@ -18,6 +18,7 @@
 #include "common/base/text.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
+#include "common/client/retry.h"
 
 /* Every renewal is a flush to the store's disk. A leader without rivals may renew later, and
  * its lease and deadline are longer by the same time. Rivals announce themselves in an annotation,
@@ -215,12 +216,14 @@ static void *acquire_and_renew(void *arg)
     span_export_set_leader(false);
     log_info("Trying to become leader", "lease", e->name, "identity", e->identity);
     bool first = true;
+    int64_t began_ms = time_monotonic_ms();
     do {
         if (!first) {
             /* Up to 1.2 times more by chance, as client-go: candidates must not move in step. */
             double jitter = 1.0 + 1.2 * (double)rand_r(&e->seed) / RAND_MAX;
             /* At boot the API comes up a moment later than its clients. */
-            int period_ms = e->observed ? e->retry_period_ms : e->retry_period_ms / 8;
+            int period_ms = e->observed ? e->retry_period_ms
+                                        : retry_pause_when_unreachable(e->client, began_ms, e->retry_period_ms / 8);
             if (!pause_ms(e, (int64_t)(period_ms * jitter)))
                 return NULL;
         }

@@ -43,6 +43,7 @@ struct fake_api {
     int uid;
     /* Faults and counters. */
     int fail_requests, fail_code; /* the next n requests get this code */
+    const char *retry_after;      /* and this header, if it is set */
     bool refuse_writes;           /* 500 for all but GET */
     int lists, watches, writes, consistent_lists;
     char last_list_query[256];
@@ -333,6 +334,8 @@ static void fake_handle(struct httpd_request *r, void *userdata)
     pthread_mutex_lock(&a->lock);
     if (a->fail_requests > 0) {
         a->fail_requests--;
+        if (a->retry_after)
+            httpd_add_header(r, "Retry-After", a->retry_after);
         fake_status(r, a->fail_code, "", "told to fail");
     } else if (!fake_parse_path(httpd_path(r), &p)) {
         fake_status(r, 404, "NotFound", "no such path");
