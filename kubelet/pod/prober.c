@@ -11,6 +11,9 @@
 #include <string.h>
 
 #define ERROR_RETRIES 3
+/* The first readiness probe comes before most servers listen. Kubernetes allows further ones outside
+ * the period while a container is not ready. Only their success counts. */
+enum { EXTRA_PROBES_FOR_MS = 1000, EXTRA_PAUSE_MS = 10 };
 
 struct session {
     struct pod *pod;
@@ -18,6 +21,8 @@ struct session {
     enum probe_kind kind;
     struct probe_settings settings;
     struct probe_run run;
+    int64_t started_ms, due_ms; /* of the container, and of the next regular probe */
+    bool wants_extra, is_extra;
 };
 
 /* grpc.health.v1.Health/Check. Its request is one string and its answer one enumeration, both field 1. */
@@ -151,6 +156,13 @@ static void record_probe_event(struct session *x, const cJSON *pod, enum check_r
                   r == CHECK_FAILURE ? "failed" : "errored", message);
 }
 
+static int64_t plan_next_probe(struct session *x)
+{
+    int64_t now = time_monotonic_ms(), age = now - x->started_ms, pause = EXTRA_PAUSE_MS + age / 5;
+    x->is_extra = x->wants_extra && age < EXTRA_PROBES_FOR_MS && now + pause < x->due_ms;
+    return x->is_extra ? pause : x->due_ms > now ? x->due_ms - now : 0;
+}
+
 static void probe_once(void *arg)
 {
     struct session *x = arg;
@@ -177,6 +189,12 @@ static void probe_once(void *arg)
     const enum check_result seen = r;
     if (r == CHECK_WARNING)
         r = CHECK_SUCCESS;
+    if (x->is_extra && r != CHECK_SUCCESS) {
+        pool_run_after(p->kubelet->pool, plan_next_probe(x), probe_once, x);
+        return;
+    }
+    x->wants_extra &= r != CHECK_SUCCESS;
+    x->due_ms = began + x->settings.period_ms;
     bool wake = false, told = true;
     pthread_mutex_lock(&p->lock);
     s = container_to_probe(x); /* things may have changed meanwhile */
@@ -204,10 +222,7 @@ static void probe_once(void *arg)
         record_probe_event(x, o->json, seen, buf_str(&message));
     if (wake)
         pod_wake(p);
-    int64_t spent = time_monotonic_ms() - began;
-    pool_run_after(p->kubelet->pool,
-                   spent < x->settings.period_ms ? x->settings.period_ms - spent : 0, probe_once,
-                   x);
+    pool_run_after(p->kubelet->pool, plan_next_probe(x), probe_once, x);
 }
 
 static void start_session(struct pod *p, struct pod_container_state *s, const cJSON *probe, enum probe_kind kind,
@@ -219,6 +234,8 @@ static void start_session(struct pod *p, struct pod_container_state *s, const cJ
     x->id = mem_strdup(s->instance);
     x->kind = kind;
     probe_settings_from_json(probe, &x->settings);
+    x->started_ms = time_monotonic_ms() - (running_for_ms > 0 ? running_for_ms : 0);
+    x->wants_extra = kind == PROBE_READINESS && x->settings.success_threshold == 1 && !json_get(probe, "exec");
     s->probing |= 1u << kind;
     int64_t delay = x->settings.initial_delay_ms - (running_for_ms > 0 ? running_for_ms : 0);
     pool_run_after(p->kubelet->pool, delay > 0 ? delay : 0, probe_once, x);
