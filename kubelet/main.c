@@ -369,6 +369,14 @@ static void local_volumes_changed(void *userdata)
         node_agent_report(k->agent);
 }
 
+/* The API server may be one of this node's static pods. */
+static void register_when_api_answers(void *kubelet)
+{
+    const struct kubelet *k = kubelet;
+    if (informer_wait_synced(pods))
+        node_agent_wake(k->agent);
+}
+
 /* A new client certificate is in use: registration need not wait for its next retry. */
 static void wake_node_agent(void *kubelet)
 {
@@ -807,6 +815,7 @@ static bool run_kubelet(struct error **err)
     offline_restart_start(&k, pods);
     informer_start(nodes);
     informer_start(pods);
+    pool_run(k.pool, register_when_api_answers, &k);
     cri_events_start(runtime, strcmp(k.runtime_name, "containerd") == 0, container_changed, events_lost, &k);
     pool_run_after(k.pool, 10000, relist_again, &k);
     stats_start(&k);

@@ -21,6 +21,7 @@
 #include "kubelet/node/node.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/devices/plugins.h"
+#include "kubelet/node/cni_watch.h"
 #include <string.h>
 #include <time.h>
 
@@ -39,6 +40,7 @@ struct node_agent {
     struct kube_object *node; /* the newest known; guarded by lock */
     bool node_is_from_watch;
     bool registered, runtime_answered;
+    atomic_bool cni_changed;
     /* the thread's own */
     cJSON *lease;
     cJSON *images;
@@ -556,6 +558,20 @@ static bool renew_lease(struct node_agent *a, struct error **err)
 
 /* --- podCIDR --- */
 
+/* The runtime is about to see the new configuration. */
+static void expect_network(void *agent)
+{
+    struct node_agent *a = agent;
+    atomic_store(&a->cni_changed, true);
+    node_agent_wake(a);
+}
+
+static void watch_other_cni(void *agent)
+{
+    struct node_agent *a = agent;
+    cni_watch_until_ready(a->k, expect_network, a);
+}
+
 /* "10.244.1.0/24,fd00:10:244:1::/64"; "" when there is none (yet). The caller frees. */
 static void follow_pod_cidr(struct node_agent *a)
 {
@@ -575,7 +591,7 @@ static void follow_pod_cidr(struct node_agent *a)
     }
     if (changed) {
         log_info("Wrote the CNI configuration", "podCIDR", cidr);
-        a->runtime_due = 0; /* the runtime is about to see it */
+        expect_network(a);
     }
     free(a->cni_cidrs);
     a->cni_cidrs = mem_strdup(cidr);
@@ -634,7 +650,8 @@ static void *agent_main(void *arg)
 {
     struct node_agent *a = arg;
     struct kubelet *k = a->k;
-    int64_t retry = 200;
+    enum { RUNTIME_SOON_MS = 2, RUNTIME_PENDING_MS = 250 };
+    int64_t retry = 200, runtime_pause = RUNTIME_PENDING_MS;
     struct clock_watch clock = {0};
     for (;;) {
         if (clock_has_jumped(&clock))
@@ -646,13 +663,18 @@ static void *agent_main(void *arg)
             a->status_due = 0;
         a->report_now = false;
         pthread_mutex_unlock(&a->lock);
+        if (atomic_exchange(&a->cni_changed, false)) {
+            a->runtime_due = 0;
+            runtime_pause = RUNTIME_SOON_MS;
+        }
         if (now >= a->runtime_due) {
             if (ask_runtime(a))
                 a->status_due = 0;
             pthread_mutex_lock(&k->runtime_lock);
             bool pending = k->network_not_ready || k->runtime_not_ready;
             pthread_mutex_unlock(&k->runtime_lock);
-            a->runtime_due = now + (pending ? 250 : 5000); /* while it comes up, pods wait for it */
+            a->runtime_due = now + (pending ? runtime_pause : 5000); /* while it comes up, pods wait for it */
+            runtime_pause = backoff_double(runtime_pause, RUNTIME_PENDING_MS);
         }
         cleanup_error struct error *failure = NULL;
         if (!registered) {
@@ -707,6 +729,8 @@ struct node_agent *node_agent_start(struct kubelet *k, const struct node_config 
     pthread_mutex_init(&a->lock, NULL);
     thread_cond_init(&a->wake);
     ask_runtime(a); /* the first pods already depend on its features */
+    if (!c->cni_conf_dir || !*c->cni_conf_dir)
+        pool_run(k->pool, watch_other_cni, a);
     pthread_attr_t thread_attr;
     pthread_attr_init(&thread_attr);
     pthread_attr_setstacksize(&thread_attr, 512 * 1024);
