@@ -14,6 +14,7 @@
 #include "skiff/machine/machine.h"
 #include "skiff/machine/settings_reference.h"
 #include "skiff/node/fallback.h"
+#include "skiff/base/timeline.h"
 
 static bool print_text(const struct invocation *invocation, struct error **err);
 
@@ -145,7 +146,12 @@ static bool run_command(const struct command *command, const struct invocation *
         setenv("PATH", path, 1);
         umask(022);
     }
-    if (!(command->traits & COMMAND_FOR_ANYONE) && command != &command_kubectl)
+    /* These run none of the programs, whose versions take a while to find out. */
+    bool runs_control_plane =
+        command == &command_run && one_of(invocation_argument(invocation, 0),
+                                          "etcd-lite,apiserver,controller-manager,scheduler,flow");
+    if (!(command->traits & COMMAND_FOR_ANYONE) && command != &command_kubectl &&
+        !runs_control_plane)
         fallback_add_to_path(one_of(command->name, "init,join,restore,upgrade"));
     bool locks = (command->traits & COMMAND_LOCKS) && !invocation_has(invocation, "dry-run");
     cleanup_close int lock = locks ? machine_lock(err) : -1;
@@ -167,6 +173,7 @@ int main(int argc, char **argv)
     int status = !command || !invocation_parse(command, argv + 1, &invocation, &err) ? 2
                  : run_command(command, &invocation, &err)                           ? 0
                                                                                      : 1;
+    timeline_end(status == 0);
     invocation_clear(&invocation);
     if (fflush(stdout) != 0 && !status) {
         perror("skiff: write the output");

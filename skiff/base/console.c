@@ -7,9 +7,9 @@
 
 enum { DESCRIPTION_WIDTH = 52, REMINDER_MS = 15000, LONGEST_PAUSE_MS = 250 };
 
-static const char *step; /* NULL between steps */
+static _Thread_local const char *step; /* NULL between steps, and on the threads of tasks */
 static int64_t step_began_ms;
-static bool line_is_open;
+static _Atomic bool line_is_open;
 
 static void open_line(void)
 {

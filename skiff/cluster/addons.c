@@ -20,6 +20,7 @@
 #include "skiff/node/images.h"
 #include "skiff/pki/kubeconfig.h"
 #include "skiff/cluster/ownership.h"
+#include "skiff/cluster/await.h"
 
 /* The replica count that skiff last chose. A Deployment is scaled only when that choice changes. */
 #define REPLICAS_ANNOTATION "skiff.dev/replicas"
@@ -385,6 +386,11 @@ static void explain_missing_pod(struct kube_client *client, const cJSON *deploym
                name, (int)strcspn(warning, "\n"), warning, namespace);
 }
 
+static bool has_available_pod(const cJSON *deployment)
+{
+    return json_int(deployment, "status.availableReplicas", 0) > 0;
+}
+
 bool addons_are_available(const struct machine *machine, struct kube_client *client,
                           struct error **err)
 {
@@ -392,10 +398,10 @@ bool addons_are_available(const struct machine *machine, struct kube_client *cli
         if (!runs_pods(machine, &addons[i]))
             continue;
         cleanup_free char *path = deployment_path(client, &addons[i], err);
-        cleanup_json cJSON *live = path ? api_get(client, err, "%s", path) : NULL;
+        cleanup_json cJSON *live = path ? api_await(client, path, has_available_pod, err) : NULL;
         if (!live)
             return false;
-        if (json_int(live, "status.availableReplicas", 0) == 0) {
+        if (!has_available_pod(live)) {
             explain_missing_pod(client, live, err);
             return false;
         }

@@ -12,6 +12,7 @@
 #include "skiff/pki/certificates.h"
 #include "skiff/pki/kubeconfig.h"
 #include "skiff/machine/supplied_files.h"
+#include "skiff/cluster/await.h"
 
 #define REQUESTS   "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 #define PROXY_USER "system:kube-proxy"
@@ -22,10 +23,16 @@ struct pending {
     struct buf certificate;
 };
 
+static bool has_certificate(const cJSON *request)
+{
+    return json_str(request, "status.certificate") != NULL;
+}
+
 static bool is_signed(void *argument, struct error **err)
 {
     struct pending *pending = argument;
-    cleanup_json cJSON *request = api_get(pending->client, err, REQUESTS "/%s", pending->name);
+    cleanup_free char *path = mem_printf(REQUESTS "/%s", pending->name);
+    cleanup_json cJSON *request = api_await(pending->client, path, has_certificate, err);
     const char *encoded = json_str(request, "status.certificate");
     if (encoded && buf_add_base64_decoded(&pending->certificate, encoded, strlen(encoded)))
         return true;

@@ -11,12 +11,11 @@
 #include "skiff/commands/init_copy.h"
 #include "skiff/commands/network_test.h"
 #include "skiff/commands/steps.h"
-#include "skiff/node/preflight.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/machine/identity.h"
-#include "skiff/node/validation.h"
 #include "skiff/prepared/image.h"
 #include "skiff/upgrade/transition.h"
+#include "skiff/base/timeline.h"
 
 static bool disable_addons(const struct invocation *invocation, struct error **err)
 {
@@ -103,17 +102,20 @@ static bool run(const struct invocation *invocation, struct error **err)
     json_set_bool(machine.state, "controlPlane", true);
     if (prepared_is_pending())
         return init_copy(invocation, &machine, err);
-    if (!transition_check(&machine, err) || !machine_identify(&machine, NULL, err) ||
-        !preflight_run(&machine, err) || !validation_check_flags(&machine, false, err))
+    if (!transition_check(&machine, err) || !machine_identify(&machine, NULL, err))
+        return false;
+    timeline_begin("init", settings_text(machine.settings, "tracing.endpoint"),
+                   machine_name(&machine));
+    if (!check_machine(&machine, err))
         return false;
     bool is_repeated = machine_is_set_up();
     printf("Setting up the control plane %s at %s.\n", machine_name(&machine),
            machine_address(&machine));
     if (!steps_run(STEPS(&step_create_keys, &step_sign_certificates, &step_stop_pods,
-                         &step_install_services, &step_start_control_plane,
-                         &step_apply_bootstrap_objects, &step_apply_addons, &step_start_runtime,
-                         &step_start_node, &step_wait_for_node, &step_finish, &step_test_api_path,
-                         &step_wait_for_addons),
+                         &step_install_services, &step_begin_runtime, &step_start_control_plane,
+                         &step_apply_bootstrap_objects, &step_start_containerd, &step_start_node,
+                         &step_import_addon_images, &step_apply_addons, &step_wait_for_node,
+                         &step_finish, &step_test_api_path, &step_wait_for_addons),
                    &machine, invocation, err))
         return false;
     if (is_repeated && json_bool(machine.state, "complete", false) &&

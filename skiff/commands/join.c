@@ -20,16 +20,16 @@
 #include "skiff/commands/network_test.h"
 #include "skiff/commands/steps.h"
 #include "skiff/machine/emulation.h"
-#include "skiff/node/preflight.h"
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/pki/kubeconfig.h"
 #include "skiff/machine/identity.h"
-#include "skiff/node/validation.h"
 #include "skiff/cluster/key_record.h"
 #include "skiff/machine/supplied_files.h"
 #include "skiff/prepared/image.h"
 #include "skiff/upgrade/transition.h"
+#include "skiff/base/timeline.h"
+#include "skiff/cluster/await.h"
 
 enum { CONNECT_TIMEOUT_MS = 3000 };
 
@@ -176,8 +176,8 @@ static bool kubelet_has_registered(void *machine, struct error **err)
 {
     cleanup_api struct kube_client *client =
         file_exists(KUBELET_KUBECONFIG) ? api_connect_as_machine(machine, NULL) : NULL;
-    cleanup_json cJSON *node =
-        client ? api_get(client, NULL, "/api/v1/nodes/%s", machine_name(machine)) : NULL;
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, machine_name(machine), NULL);
+    cleanup_json cJSON *node = client ? api_await(client, path, NULL, NULL) : NULL;
     cleanup_free char *log = services_log_hint(machine, "kubelet");
     if (!node)
         error_setf(err, "the kubelet has not registered its node; see `%s`", log);
@@ -244,8 +244,7 @@ static bool prepare(const struct invocation *invocation, struct machine *machine
     detect_nat(machine);
     return settings_validate(settings, err) && transition_check(machine, err) &&
            machine_identify(machine, join.discovery.host, err) &&
-           discovery_check_name(&join.discovery, machine, err) && preflight_run(machine, err) &&
-           validation_check_flags(machine, false, err);
+           discovery_check_name(&join.discovery, machine, err);
 }
 
 static bool prepare_and_join(const struct invocation *invocation, struct error **err)
@@ -253,12 +252,17 @@ static bool prepare_and_join(const struct invocation *invocation, struct error *
     cleanup_machine struct machine machine = {0};
     if (!prepare(invocation, &machine, err))
         return false;
+    timeline_begin("join", settings_text(machine.settings, "tracing.endpoint"),
+                   machine_name(&machine));
+    if (!check_machine(&machine, err))
+        return false;
     const char *role = machine_is_worker(&machine) ? "worker" : "control plane";
     printf("Joining %s as the %s %s at %s.\n", join.discovery.server, role, machine_name(&machine),
            machine_address(&machine));
     if (!steps_run(STEPS(&step_write_credentials, &step_sign_certificates, &step_stop_pods,
-                         &step_install_services, &step_become_member, &step_start_control_plane,
-                         &step_start_runtime, &step_bootstrap_kubelet, &step_start_node,
+                         &step_install_services, &step_become_member, &step_begin_runtime,
+                         &step_start_control_plane, &step_start_containerd,
+                         &step_import_addon_images, &step_bootstrap_kubelet, &step_start_node,
                          &step_wait_for_node, &step_finish, &step_test_paths),
                    &machine, invocation, err))
         return false;

@@ -3,6 +3,8 @@
 #include "skiff/base/console.h"
 #include "skiff/cluster/pod_paths.h"
 #include "skiff/node/firewall.h"
+#include "common/base/timefmt.h"
+#include "skiff/base/timeline.h"
 
 static bool test_with_advice(const struct machine *machine, unsigned paths, int64_t patience_ms,
                              struct error **err)
@@ -31,9 +33,12 @@ bool network_test_or_warn(const struct machine *machine, unsigned paths)
     if (!machine_awaits_pods(machine))
         return true;
     cleanup_error struct error *err = NULL;
-    console_begin_step("Test the pod network");
+    const char *description = "Test the pod network";
+    int64_t began_us = time_now_micros();
+    console_begin_step(description);
     bool ok = test_with_advice(machine, paths, machine_timeout_ms(machine) / 24, &err);
     console_end_step(ok);
+    timeline_add("step", description, began_us, ok);
     if (!ok)
         console_warn("[Network] %s\n`skiff status` tests it again.", error_message(err));
     return ok;

@@ -23,6 +23,25 @@
 #include "skiff/machine/kind_node.h"
 #include "skiff/node/pod_manifest.h"
 #include "skiff/node/static_pods.h"
+#include "common/base/timefmt.h"
+#include "skiff/base/task.h"
+#include "skiff/base/timeline.h"
+#include "skiff/cluster/await.h"
+#include "skiff/commands/background.h"
+#include "skiff/node/preflight.h"
+#include "skiff/node/validation.h"
+
+static bool run_and_show(const struct step *step, struct machine *machine, struct error **err)
+{
+    if (!step->description)
+        return step->run(machine, err);
+    int64_t began_us = time_now_micros();
+    console_begin_step(step->description);
+    bool ok = background_has(step) ? background_await(step, err) : step->run(machine, err);
+    console_end_step(ok);
+    timeline_add("step", step->description, began_us, ok);
+    return ok;
+}
 
 bool steps_run(const struct step *const *steps, struct machine *machine,
                const struct invocation *invocation, struct error **err)
@@ -32,21 +51,34 @@ bool steps_run(const struct step *const *steps, struct machine *machine,
         return false;
     machine->timeout_ms = seconds * 1000;
     machine->skips_waiting = invocation_has(invocation, "no-wait");
-    for (; *steps; steps++) {
+    bool ok = true;
+    for (; ok && *steps; steps++) {
         const struct step *step = *steps;
         if (step->applies && !step->applies(machine))
             continue;
-        if (invocation_has(invocation, "dry-run")) {
+        if (!invocation_has(invocation, "dry-run"))
+            ok = run_and_show(step, machine, err);
+        else if (step->description)
             printf("Would do: %s\n", step->description);
-            continue;
-        }
-        console_begin_step(step->description);
-        bool ok = step->run(machine, err);
-        console_end_step(ok);
-        if (!ok)
-            return false;
     }
-    return true;
+    background_end();
+    return ok;
+}
+
+static bool check_flags(const void *machine, struct error **err)
+{
+    return validation_check_flags(machine, false, err);
+}
+
+bool check_machine(const struct machine *machine, struct error **err)
+{
+    int64_t began_us = time_now_micros();
+    struct task flags = {.run = check_flags, .argument = machine};
+    task_start(&flags);
+    bool ok = preflight_run(machine, err);
+    ok = task_finish(&flags, ok ? err : NULL) && ok;
+    timeline_add("step", "Check the machine and the flags", began_us, ok);
+    return ok;
 }
 
 bool require_control_plane(const struct machine *machine, struct error **err)
@@ -108,7 +140,10 @@ static bool start_static_pods(struct machine *machine, struct error **err)
         if (!services_pid(machine, pod->component) &&
             !static_pods_write(machine, pod->component, err))
             return false;
-    if (!step_start_runtime.run(machine, err) || !services_start(machine, "kubelet", err))
+    bool has_runtime = background_has(&step_start_containerd)
+                           ? background_await(&step_start_containerd, err)
+                           : step_start_runtime.run(machine, err);
+    if (!has_runtime || !services_start(machine, "kubelet", err))
         return false;
     for (const struct pod_component *pod = pod_components; pod->component; pod++)
         if (!static_pods_await(machine, pod->component, err))
@@ -121,7 +156,7 @@ static bool start_control_plane(struct machine *machine, struct error **err)
     if (kind_node_is_this_machine() &&
         !(services_start(machine, "flow", err) && start_static_pods(machine, err)))
         return false;
-    if (!services_start(machine, "flow", err) || !services_start(machine, "etcd-lite", err) ||
+    if (!services_start_both(machine, "flow", "etcd-lite", err) ||
         !services_start(machine, "apiserver", err))
         return false;
     bool is_ready = wait_until(machine_timeout_ms(machine), local_api_is_ready, NULL, err);
@@ -133,8 +168,8 @@ static bool start_control_plane(struct machine *machine, struct error **err)
                    "each other on TCP port %d. See `%s` and `%s`",
                    STORE_PEER_PORT, store, api);
     }
-    return services_start(machine, "controller-manager", is_ready ? err : NULL) &&
-           services_start(machine, "scheduler", is_ready ? err : NULL) && is_ready;
+    return services_start_both(machine, "controller-manager", "scheduler", is_ready ? err : NULL) &&
+           is_ready;
 }
 const struct step step_start_control_plane = {"Start the control plane", start_control_plane,
                                               machine_is_control_plane};
@@ -155,18 +190,44 @@ static bool apply_bootstrap_objects(struct machine *machine, struct error **err)
 const struct step step_apply_bootstrap_objects = {
     "Publish cluster-info and the settings", apply_bootstrap_objects, machine_is_control_plane};
 
-static bool start_runtime(struct machine *machine, struct error **err)
+static bool start_containerd(struct machine *machine, struct error **err)
 {
     return services_start(machine, "containerd", err) && layers_recover(machine, err) &&
-           image_transfer_load(machine, err) && images_import(machine, err) &&
-           layers_record(machine, err) && cni_plugins_prepare(machine, err);
+           image_transfer_load(machine, err) && images_import(machine, IMAGES_OF_NODE, err) &&
+           cni_plugins_prepare(machine, err);
+}
+const struct step step_start_containerd = {"Start containerd", start_containerd, machine_runs_pods};
+
+/* The agent syncs and records their layers as soon as the command has ended. */
+static bool import_addon_images(struct machine *machine, struct error **err)
+{
+    return images_import(machine, IMAGES_OF_ADDONS, err);
+}
+const struct step step_import_addon_images = {"Import the add-ons' images", import_addon_images,
+                                              machine_runs_pods};
+
+static bool begin_runtime(struct machine *machine, struct error **err)
+{
+    (void)err;
+    static const struct step *const steps[] = {&step_start_containerd, &step_import_addon_images,
+                                               NULL};
+    if (!json_bool(machine->state, "complete", false))
+        background_begin(steps, machine);
+    return true;
+}
+const struct step step_begin_runtime = {NULL, begin_runtime, machine_runs_pods};
+
+static bool start_runtime(struct machine *machine, struct error **err)
+{
+    return start_containerd(machine, err) && import_addon_images(machine, err) &&
+           layers_record(machine, err);
 }
 const struct step step_start_runtime = {"Start containerd and import the images", start_runtime,
                                         machine_runs_pods};
 
 static bool start_node(struct machine *machine, struct error **err)
 {
-    return services_start(machine, "kube-proxy", err) && services_start(machine, "kubelet", err);
+    return services_start_both(machine, "kube-proxy", "kubelet", err);
 }
 const struct step step_start_node = {"Start the node's services", start_node, NULL};
 
@@ -174,8 +235,10 @@ static bool own_node_is_ready(void *argument, struct error **err)
 {
     const struct machine *machine = argument;
     cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, machine_name(machine), NULL);
     cleanup_json cJSON *node =
-        client ? api_get(client, err, "/api/v1/nodes/%s", machine_name(machine)) : NULL;
+        client ? api_await(client, path, machine_awaits_pods(machine) ? node_is_ready : NULL, err)
+               : NULL;
     if (!node)
         return false;
     /* After a restore or a reinstallation the Node is there before the kubelet is. */

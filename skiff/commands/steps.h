@@ -1,14 +1,8 @@
-/* The steps that several commands share. Every step can be run again, so a command that was
- * interrupted is finished by repeating it. */
+/* The steps that several commands share. */
 #pragma once
 #include "skiff/commands/command.h"
-#include "skiff/machine/machine.h"
+#include "skiff/commands/step.h"
 
-struct step {
-    const char *description;
-    bool (*run)(struct machine *machine, struct error **err);
-    bool (*applies)(const struct machine *machine); /* NULL: always */
-};
 /* Runs a list ended by NULL and shows the progress; with --dry-run it only prints the list. */
 bool steps_run(const struct step *const *steps, struct machine *machine,
                const struct invocation *invocation, struct error **err);
@@ -17,6 +11,12 @@ bool steps_run(const struct step *const *steps, struct machine *machine,
 extern const struct step step_sign_certificates, step_stop_pods, step_install_services,
     step_start_control_plane, step_apply_bootstrap_objects, step_start_runtime, step_start_node,
     step_wait_for_node, step_apply_addons, step_finish;
+/* For `init` and `join`, in place of step_start_runtime. On a new machine, the first of them makes
+ * the other two run in the background. */
+extern const struct step step_begin_runtime, step_start_containerd, step_import_addon_images;
+
+/* The preflight checks, and those of the components' flags. */
+bool check_machine(const struct machine *machine, struct error **err);
 
 /* Deletes the add-ons that are off, or lists their objects. A deletion cannot be rolled back, so it
  * comes after all else has succeeded. */

@@ -11,6 +11,9 @@
 #include "skiff/machine/kind_node.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/runtime.h"
+#include "common/base/timefmt.h"
+#include "skiff/base/task.h"
+#include "skiff/base/timeline.h"
 
 #define STAMP_LABEL   "skiff.dev/stamp"
 #define COMMON_IMAGES PAUSE_IMAGE ",skiff.local/dns:1,skiff.local/ingress-controller:1"
@@ -72,7 +75,7 @@ static bool import_image(const struct machine *machine, const char *socket,
         return false;
     }
     /* By default ctr 2 uses the transfer service, which unpacks only for overlayfs. */
-    static int ctr_version;
+    static _Atomic int ctr_version;
     if (!ctr_version)
         ctr_version = runtime_version_of("ctr");
     bool needs_local = ctr_version >= 2000;
@@ -103,20 +106,54 @@ static bool list_images(void *argument, struct error **err)
         &listing->text, err);
 }
 
-bool images_import(const struct machine *machine, struct error **err)
+static bool is_wanted(const struct machine *machine, const struct image *image, enum image_set set)
+{
+    if (image->addon)
+        return set == IMAGES_OF_ADDONS && settings_bool(machine->settings, image->addon);
+    return set == IMAGES_OF_NODE && one_of(image->name, images_bundled_names());
+}
+
+struct import {
+    const struct machine *machine;
+    const struct image *image;
+    const struct listing *present;
+    struct task task;
+};
+
+static bool import_if_missing(const void *argument, struct error **err)
+{
+    const struct import *import = argument;
+    cleanup_free char *stamp = images_stamp(import->image->file);
+    cleanup_free char *label = mem_printf(STAMP_LABEL "=%s", stamp);
+    if (*stamp && strstr(buf_str(&import->present->text), label))
+        return true;
+    int64_t began_us = time_now_micros();
+    bool ok = import_image(import->machine, import->present->socket, import->image, label, err);
+    timeline_add("import-image", import->image->name, began_us, ok);
+    return ok;
+}
+
+bool images_import(const struct machine *machine, enum image_set set, struct error **err)
 {
     cleanup_free char *socket = containerd_socket(machine);
     struct listing present = {.socket = socket};
     bool ok = wait_until(machine_timeout_ms(machine), list_images, &present, err);
+    struct import imports[ARRAY_LEN(images)];
+    size_t count = 0;
     for (size_t i = 0; ok && i < ARRAY_LEN(images); i++) {
-        cleanup_free char *stamp = images_stamp(images[i].file);
-        cleanup_free char *label = mem_printf(STAMP_LABEL "=%s", stamp);
-        if (same_text(images[i].name, NODE_PROGRAMS_IMAGE) && !kind_node_is_this_machine())
+        if (!is_wanted(machine, &images[i], set))
             continue;
-        if ((!images[i].addon || settings_bool(machine->settings, images[i].addon)) &&
-            (!*stamp || !strstr(buf_str(&present.text), label)))
-            ok = import_image(machine, socket, &images[i], label, err);
+        struct import *import = &imports[count++];
+        *import = (struct import){
+            machine, &images[i], &present, {.run = import_if_missing, .argument = import}};
+        task_start(&import->task);
     }
+    bool is_imported[ARRAY_LEN(images)];
+    for (size_t i = 0; i < count; i++)
+        is_imported[i] = task_finish(&imports[i].task, NULL);
+    /* Imports share temporary names in containerd, so only one that fails alone is an error. */
+    for (size_t i = 0; ok && i < count; i++)
+        ok = is_imported[i] || import_if_missing(&imports[i], err);
     buf_free(&present.text);
     return ok;
 }

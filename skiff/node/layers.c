@@ -28,6 +28,12 @@ static char *record_path(const struct machine *machine)
     return mem_printf("%s/skiff-synced-layers", root_of(machine));
 }
 
+static char *database_path(const struct machine *machine)
+{
+    return mem_printf("%s/io.containerd.snapshotter.v1.%s/metadata.db", root_of(machine),
+                      runtime_current_snapshotter(machine));
+}
+
 /* argument and output may be NULL. */
 static bool run_on_snapshots(const struct machine *machine, const char *verb, const char *argument,
                              struct buf *output, struct error **err)
@@ -125,7 +131,10 @@ static bool is_first_start(const struct machine *machine)
 
 bool layers_note_boot(const struct machine *machine, struct error **err)
 {
-    return !is_first_start(machine) || file_write(RECOVERY_REQUEST, "\n", 0600, err);
+    cleanup_free char *database = database_path(machine);
+    bool has_no_layers = !json_bool(machine->state, "complete", false) && !file_exists(database);
+    return has_no_layers || !is_first_start(machine) ||
+           file_write(RECOVERY_REQUEST, "\n", 0600, err);
 }
 
 bool layers_recover(const struct machine *machine, struct error **err)
@@ -158,9 +167,7 @@ bool layers_recover(const struct machine *machine, struct error **err)
 bool layers_record(const struct machine *machine, struct error **err)
 {
     static struct timespec handled;
-    cleanup_free char *database =
-        mem_printf("%s/io.containerd.snapshotter.v1.%s/metadata.db", root_of(machine),
-                   runtime_current_snapshotter(machine));
+    cleanup_free char *database = database_path(machine);
     struct stat status = {0};
     bool is_unchanged = stat(database, &status) == 0 && status.st_mtim.tv_sec == handled.tv_sec &&
                         status.st_mtim.tv_nsec == handled.tv_nsec;

@@ -10,6 +10,9 @@
 #include "skiff/machine/kind_node.h"
 #include "skiff/node/kind_files.h"
 #include "skiff/node/static_pods.h"
+#include "common/base/timefmt.h"
+#include "skiff/base/task.h"
+#include "skiff/base/timeline.h"
 
 static const struct service_manager *manager_of(const struct machine *machine)
 {
@@ -83,9 +86,35 @@ bool services_is_current(const struct machine *machine, const char *name)
 
 bool services_start(const struct machine *machine, const char *name, struct error **err)
 {
-    return !component_runs_on(component_named(name), machine) ||
-           services_is_current(machine, name) ||
-           manager_for(machine, name)->restart(machine, name, err);
+    int64_t began_us = time_now_micros();
+    if (!component_runs_on(component_named(name), machine) || services_is_current(machine, name))
+        return true;
+    bool ok = services_restart(machine, name, err);
+    timeline_add("start-service", name, began_us, ok);
+    return ok;
+}
+
+struct service {
+    const struct machine *machine;
+    const char *name;
+};
+
+static bool start_service(const void *argument, struct error **err)
+{
+    const struct service *service = argument;
+    return services_start(service->machine, service->name, err);
+}
+
+bool services_start_both(const struct machine *machine, const char *first, const char *second,
+                         struct error **err)
+{
+    /* Static pods' manifests are written through one temporary file. */
+    if (json_bool(machine->state, "complete", false) || static_pods_run(second))
+        return services_start(machine, first, err) && services_start(machine, second, err);
+    struct task task = {.run = start_service, .argument = &(struct service){machine, second}};
+    task_start(&task);
+    bool ok = services_start(machine, first, err);
+    return task_finish(&task, ok ? err : NULL) && ok;
 }
 
 bool services_restart(const struct machine *machine, const char *name, struct error **err)

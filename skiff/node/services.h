@@ -7,6 +7,9 @@ bool services_install(const struct machine *machine, struct error **err);
 bool services_uninstall(const struct machine *machine, struct error **err);
 /* Starts a component, or restarts it if it runs with another fingerprint. Pods keep running. */
 bool services_start(const struct machine *machine, const char *name, struct error **err);
+/* Side by side on a new machine. One that is in use changes one component at a time. */
+bool services_start_both(const struct machine *machine, const char *first, const char *second,
+                         struct error **err);
 bool services_restart(const struct machine *machine, const char *name, struct error **err);
 bool services_stop(const struct machine *machine, const char *name, struct error **err);
 /* The ID of the main process, or 0 if it does not run. */
