@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fnmatch.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
 #include "common/base/mem.h"
@@ -336,18 +337,28 @@ static void limit_thread_caches(const struct component *component)
         setenv("GLIBC_TUNABLES", "glibc.malloc.tcache_max=80", 0);
 }
 
+/* A restart in the middle of this would leave temporary files behind, so it has to wait. */
+static bool prepare_containerd(const struct machine *machine, struct error **err)
+{
+    sigset_t stop, before;
+    sigemptyset(&stop);
+    sigaddset(&stop, SIGTERM);
+    sigprocmask(SIG_BLOCK, &stop, &before);
+    set_proxy_variables(machine);
+    bool ok = kernel_prepare(machine, err) && containerd_prepare(machine, err) &&
+              layers_note_boot(machine, err);
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return ok;
+}
+
 void component_exec(const struct component *component, const struct machine *machine,
                     struct error **err)
 {
     if (one_of(component->name, "containerd,kubelet") &&
         (!node_disks_require(machine, err) || !pod_settings_claim(machine, err)))
         return; /* the service manager tries again */
-    if (is(component, "containerd")) {
-        set_proxy_variables(machine);
-        if (!kernel_prepare(machine, err) || !containerd_prepare(machine, err) ||
-            !layers_note_boot(machine, err))
-            return;
-    }
+    if (is(component, "containerd") && !prepare_containerd(machine, err))
+        return;
     if (is(component, "kubelet") && !layers_recover(machine, err))
         return;
     cleanup_json cJSON *variables = component_environment(component, machine);

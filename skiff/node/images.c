@@ -1,3 +1,6 @@
+/* Imports the bundled images with ctr, side by side.
+ * A label on each image holds the stamp of its archive. It is set last, so an import that was
+ * interrupted is repeated. */
 #include "skiff/node/images.h"
 #include <fcntl.h>
 #include <string.h>
