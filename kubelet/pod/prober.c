@@ -21,7 +21,7 @@ struct session {
     enum probe_kind kind;
     struct probe_settings settings;
     struct probe_run run;
-    int64_t started_ms, due_ms; /* of the container, and of the next regular probe */
+    int64_t first_result_ms, due_ms; /* due: the next regular probe */
     bool wants_extra, is_extra;
 };
 
@@ -158,7 +158,10 @@ static void record_probe_event(struct session *x, const cJSON *pod, enum check_r
 
 static int64_t plan_next_probe(struct session *x)
 {
-    int64_t now = time_monotonic_ms(), age = now - x->started_ms, pause = EXTRA_PAUSE_MS + age / 5;
+    int64_t now = time_monotonic_ms();
+    if (!x->first_result_ms)
+        x->first_result_ms = now;
+    int64_t age = now - x->first_result_ms, pause = EXTRA_PAUSE_MS + age / 5;
     x->is_extra = x->wants_extra && age < EXTRA_PROBES_FOR_MS && now + pause < x->due_ms;
     return x->is_extra ? pause : x->due_ms > now ? x->due_ms - now : 0;
 }
@@ -234,8 +237,8 @@ static void start_session(struct pod *p, struct pod_container_state *s, const cJ
     x->id = mem_strdup(s->instance);
     x->kind = kind;
     probe_settings_from_json(probe, &x->settings);
-    x->started_ms = time_monotonic_ms() - (running_for_ms > 0 ? running_for_ms : 0);
-    x->wants_extra = kind == PROBE_READINESS && x->settings.success_threshold == 1 && !json_get(probe, "exec");
+    x->wants_extra = kind == PROBE_READINESS && !s->ready && !x->settings.initial_delay_ms &&
+                     x->settings.success_threshold == 1 && !json_get(probe, "exec");
     s->probing |= 1u << kind;
     int64_t delay = x->settings.initial_delay_ms - (running_for_ms > 0 ? running_for_ms : 0);
     pool_run_after(p->kubelet->pool, delay > 0 ? delay : 0, probe_once, x);

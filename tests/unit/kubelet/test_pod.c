@@ -697,6 +697,28 @@ static bool stored_ready(void)
     return ready;
 }
 
+static void fail_first_probe(struct httpd_request *r, void *count)
+{
+    httpd_reply(r, atomic_fetch_add((atomic_int *)count, 1) ? 200 : 503, "text/plain", "", 0);
+}
+
+START_TEST(becomes_ready_before_its_second_period)
+{
+    static atomic_int probes;
+    struct httpd_options o = {.address = "127.0.0.1:0", .threads = 1, .handler = fail_first_probe, .userdata = &probes};
+    struct httpd *server = httpd_start(&o, NULL);
+    cleanup_free char *spec = mem_printf("{\"containers\":[{\"name\":\"app\",\"image\":\"i:1\",\"readinessProbe\":{\"periodSeconds\":600,"
+                                         "\"timeoutSeconds\":30,\"httpGet\":{\"host\":\"127.0.0.1\",\"port\":%d}}}]}", httpd_port(server));
+    create(spec);
+    for (int i = 0; i < LOOKS && !stored_ready(); i++)
+        usleep(1000);
+    ck_assert(stored_ready());
+    settle();
+    ck_assert_int_eq(atomic_load(&probes), 2);
+    httpd_stop(server);
+}
+END_TEST
+
 START_TEST(is_adopted_after_a_restart)
 {
     create("{\"containers\":[{\"name\":\"app\",\"image\":\"i:1\",\"readinessProbe\":{\"exec\":{\"command\":[\"true\"]},\"periodSeconds\":1}}]}");
@@ -1094,6 +1116,7 @@ int main(void)
     tcase_add_test(t, initializes_in_order);
     tcase_add_test(t, stops_sidecars_in_turn);
     tcase_add_test(t, fails_in_initialization);
+    tcase_add_test(t, becomes_ready_before_its_second_period);
     tcase_add_test(t, is_adopted_after_a_restart);
     tcase_add_test(t, gets_a_new_sandbox);
     tcase_add_test(t, comes_back_after_a_power_loss);
