@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How long `kind create cluster` takes with the node image, the memory of an idle node, and the image's size.
+# How long `kind create cluster` takes with the node image (in brackets: inside kubeadm), the memory of an idle node, and the image's size.
 # Then how long the demo takes to answer: from a prepared image, beside creating a cluster and installing its chart.
 # PEER=ARCHIVE, a file of `docker save kindest/node:TAG`, measures that image in the same run.
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
@@ -16,15 +16,23 @@ prepare_engine >/dev/null || exit 1
 images=(skiff.invalid/node)
 [ -z "${PEER:-}" ] || images+=("$(docker load --quiet --input "$PEER" | awk 'END {print $NF}')")
 
-# Prints the median of three runs. The last cluster stays.
+# For how long kubeadm, which is Skiff's part, ran on any node.
+seconds_in_kubeadm() { # since
+    docker events --since "$1" --until "$EPOCHREALTIME" --format '{{.TimeNano}} {{.Actor.Attributes.execID}} {{.Action}}' | awk '
+        / exec_start: kubeadm / {ours[$2] = 1; if (!running++) sum -= $1 / 1e9}
+        / exec_die/ && $2 in ours {if (!--running) sum += $1 / 1e9}
+        END {print sum}'
+}
+
+# Prints the median of three runs, with kubeadm's part in brackets. The last cluster stays.
 seconds_to_create() { # image, nodes
     local began
     for _ in 1 2 3; do
         kind delete cluster --quiet --name bench
         began=$EPOCHREALTIME
         create bench "nodes: [$2]" --image "$1" --wait 5m --quiet || exit
-        bc <<<"$EPOCHREALTIME - $began"
-    done | sort -n | awk 'NR == 2 {printf "%.1f", $1}'
+        echo "$(bc <<<"$EPOCHREALTIME - $began") $(seconds_in_kubeadm "$began")"
+    done | sort -n | awk 'NR == 2 {printf "%.1f (%.1f)", $1, $2}'
 }
 
 format='%-30s %12s %14s %14s %16s\n'

@@ -39,11 +39,8 @@ row "" measured goal
 began=$(now_ms)
 on edge skiff init >"$MACHINES.log" 2>&1 || { cat "$MACHINES.log" && exit 1; }
 row "skiff init (s)" "$(seconds_since "$began")" ""
-import_busybox edge >/dev/null
-on edge skiff kubectl run lookup --image="$BUSYBOX" --restart=Never -- \
-    sh -c 'until nslookup kubernetes.default.svc.cluster.local; do sleep 0.1; done' >/dev/null &&
-    on edge skiff kubectl wait pod/lookup --for=jsonpath='{.status.phase}'=Succeeded --timeout=120s >/dev/null || exit 1
-row "until a pod has resolved a name (s)" "$(seconds_since "$began")" 10
+resolve_in_pod edge >/dev/null || exit 1
+row "until a pod has resolved a name (s)" "$(seconds_since "$began")" 3
 on edge skiff kubectl delete pod lookup >/dev/null
 uid=$(on edge skiff kubectl -n ingress-nginx get pods -o 'jsonpath={.items[0].metadata.uid}')
 

@@ -168,6 +168,13 @@ typed() {
 
 import_busybox() { on "$1" ctr --address /run/skiff/containerd/containerd.sock --namespace k8s.io images import /root/busybox.tar; }
 
+# Returns when the new pod "lookup" has resolved a Service's name.
+resolve_in_pod() {
+    import_busybox "$1" && on "$1" skiff kubectl run lookup --image="$BUSYBOX" --restart=Never -- \
+        sh -c 'until nslookup kubernetes.default.svc.cluster.local; do sleep 0.1; done' &&
+        on "$1" skiff kubectl wait pod/lookup --for=jsonpath='{.status.phase}'=Succeeded --timeout=120s
+}
+
 # All that Skiff must not leave behind on a machine. Prints nothing on a clean one.
 traces() {
     # shellcheck disable=SC2016
