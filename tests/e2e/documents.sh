@@ -63,7 +63,7 @@ export work
 # README.md comes first, because it sets KUBECONFIG and PATH. sandbox.md switches a host off, so it runs at the very end.
 pages=(README.md docs/{installing,how-it-works,troubleshooting,flow,networking,ingress,storage,security,workloads,nodes}.md
     docs/{extending,api-server,tracing,store,migrating,scheduling,unattended,architecture,compatibility,performance}.md
-    docs/{README,monitoring,testing,snapshots,faults,simulated-nodes,flow-reference,networking-reference,corefile,systems,versions,conformance}.md)
+    docs/{README,monitoring,testing,snapshots,faults,simulated-nodes,flow-reference,networking-reference,corefile,systems,versions,conformance,starting}.md)
 other_pages=(docs/first-application.md docs/sandbox.md
     docs/{backup,certificates}.md # tests/e2e/operating.sh and tests/integration/machines/machine.sh
     docs/{machines,upgrading}.md  # need real machines
