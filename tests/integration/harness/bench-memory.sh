@@ -31,8 +31,11 @@ signal.pause()' "$work/file" >"$work/ready$i" &
     pids+=($!)
     check "process $i maps 64 MB and allocates 32 MB" eventually 20 grep -q ready "$work/ready$i"
 done
-between() { echo "$2" && ((${2%.*} >= $1 && ${2%.*} < $3)); }
-read -r _ anonymous _ mapped < <(group_memory "$BENCH_GROUPS")
-check "the anonymous memory of both counts" between 64 "$anonymous" 96
-check "the file that both map counts once" between 64 "$mapped" 96
+counts_64_mb() { # column
+    local mb
+    mb=$(group_memory "$BENCH_GROUPS" | cut -d' ' -f"$1")
+    echo "$mb" && ((${mb%.*} >= 64 && ${mb%.*} < 96))
+}
+check "the file that both map counts once" counts_64_mb 4
+check "the anonymous memory of both counts" eventually 10 counts_64_mb 2 # the kernel adds up the groups' counters lazily
 finish

@@ -38,7 +38,10 @@ check "the history is in the files" test "$(files_mb 3)" -gt 20
 check "space is reserved for the log" eventually 10 test -s "$DIR/disk/m4/member/reserve"
 fill() { cat /dev/zero >>"$DIR/disk/filler" 2>/dev/null; }
 fill
+# A snapshot may take some of the released space, and the number of writes would then depend on its timing.
+mount --bind -o ro "$DIR/disk/m4/member/snap"{,}
 for _ in $(seq 25); do put_big 4; done >"$DIR/answers"
+umount -l "$DIR/disk/m4/member/snap"
 check_equal "on a full disk, the reserve lets writes continue" 25 "$(grep -o revision "$DIR/answers" | wc -l)"
 fill
 check_output "until the log has no room" 'timed out|space exceeded' until_refused 4
