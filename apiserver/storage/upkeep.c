@@ -188,26 +188,21 @@ bool storage_put_ttl(struct storage *s, const char *key, const char *value, int6
 char **storage_keys(struct storage *s, const char *prefix, struct error **err)
 {
     cleanup_free char *from = mem_printf("%s%s", storage_prefix(), prefix);
-    cleanup_free char *end = mem_strdup(from);
+    cleanup_free char *end = key_after_prefix(from);
     size_t len = strlen(from);
-    end[len - 1]++; /* '/' becomes '0': the first key behind the prefix */
     cleanup_buf struct buf body = {0};
     buf_addc(&body, '{');
     etcd_add_bytes(&body, "key", from, len);
     buf_addc(&body, ',');
     etcd_add_bytes(&body, "range_end", end, len);
     buf_adds(&body, ",\"keys_only\":true}");
-    cleanup_json cJSON *answer = NULL;
-    if (etcd_call(s->etcd, "/v3/kv/range", body.data, true, 10000, &answer, err) != ETCD_DONE)
+    cleanup_etcd_range struct etcd_range range = {0};
+    if (!etcd_range_read(s->etcd, body.data, 10000, &range, err))
         return NULL;
-    const cJSON *kvs = json_get(answer, "kvs"), *kv;
-    char **out = mem_alloc(((size_t)cJSON_GetArraySize(kvs) + 1) * sizeof *out);
+    char **out = mem_alloc((range.kv_count + 1) * sizeof *out);
     size_t n = 0;
-    cJSON_ArrayForEach(kv, kvs)
-    {
-        cleanup_buf struct buf key = {0};
-        if (etcd_bytes(kv, "key", &key) && key.len > len)
-            out[n++] = mem_strdup(key.data + len);
-    }
+    for (size_t i = 0; i < range.kv_count; i++)
+        if (strlen(range.kvs[i].key) > len)
+            out[n++] = mem_strdup(range.kvs[i].key + len);
     return out;
 }
