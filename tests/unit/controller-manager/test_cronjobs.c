@@ -22,19 +22,19 @@ static struct cluster *begin(const char *created, const char *spec, const char *
     return c;
 }
 
-/* This year's first minute. */
-static int64_t new_year(void)
+/* This year's first minute, in a time zone that is so many seconds ahead of UTC. */
+static int64_t new_year(int offset)
 {
-    time_t now = time(NULL);
+    time_t now = time(NULL) + offset;
     struct tm tm;
     gmtime_r(&now, &tm);
     tm = (struct tm){.tm_year = tm.tm_year, .tm_mday = 1};
-    return (int64_t)timegm(&tm);
+    return (int64_t)timegm(&tm) - offset;
 }
 
 static char *name_of_this_year(void)
 {
-    return mem_printf("c-%lld", (long long)new_year() / 60);
+    return mem_printf("c-%lld", (long long)new_year(0) / 60);
 }
 
 static void add_job(struct cluster *c, const char *name, const char *condition, const char *started)
@@ -105,7 +105,7 @@ START_TEST(a_job_when_it_is_time)
         begin(CREATED("2020-05-01T00:00:00Z"),
               YEARLY ",\"timeZone\":\"Europe/Rome\",\"concurrencyPolicy\":\"Allow\"", "");
     cluster_start(c, "cronjob-controller", NULL);
-    cleanup_free char *name = mem_printf("c-%lld", (long long)(new_year() - 3600) / 60),
+    cleanup_free char *name = mem_printf("c-%lld", (long long)new_year(3600) / 60),
                       *created = mem_printf("SuccessfulCreate: Created job %s", name);
     fake_eventually(active_jobs(c) == 1);
     settle(c);
