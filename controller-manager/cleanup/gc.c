@@ -16,6 +16,7 @@
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/framework/discovery.h"
 #include "controller-manager/framework/objects.h"
+#include "controller-manager/framework/requests.h"
 
 #define VIRTUAL_PREFIX                                                                             \
     "virtual/" /* keys of the deletion queue that only ask whether an unseen owner exists */
@@ -115,7 +116,7 @@ static bool is_kind_hidden(const char *api_version, const struct error *not_foun
 
 /* --- finalizers --- */
 
-static bool remove_finalizer(struct gc *gc, const struct item *item, const char *finalizer,
+static bool detach_finalizer(struct gc *gc, const struct item *item, const char *finalizer,
                              struct error **err)
 {
     cleanup_free char *path =
@@ -150,18 +151,10 @@ static bool remove_finalizer(struct gc *gc, const struct item *item, const char 
 static bool delete_object(struct gc *gc, const char *path, const cJSON *live, const char *policy,
                           struct error **err)
 {
-    cleanup_json cJSON *options = cJSON_CreateObject();
-    json_set_str(options, "kind", "DeleteOptions");
-    json_set_str(options, "apiVersion", "v1");
-    json_set_str(options, "preconditions.uid", meta_uid(live));
-    json_set_str(options, "preconditions.resourceVersion",
-                 json_str(live, "metadata.resourceVersion"));
-    json_set_str(options, "propagationPolicy", policy);
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *answer =
-        kube_request(gc->deletions->client, "DELETE", path, NULL, options, &e);
+    bool gone = delete_if_unchanged(gc->deletions->client, path, live, policy, &e);
     log_debug(2, "Deleted an object", "path", path, "policy", policy, "err", error_message(e));
-    return answer || kube_error_is(e, "NotFound") || set_error(err, &e);
+    return gone || set_error(err, &e);
 }
 
 enum owner_state { OWNER_SOLID, OWNER_DANGLING, OWNER_WAITING, OWNER_INVALID, OWNER_UNKNOWN };
@@ -248,7 +241,7 @@ static bool process_waiting_owner(struct gc *gc, const struct item *item, struct
         if (!blocking[i]->deleting_dependents)
             workqueue_add(gc->deletions->queue, blocking[i]->uid);
     pthread_mutex_unlock(&gc->lock);
-    return !n || count > 0 || remove_finalizer(gc, item, FINALIZER_FOREGROUND, err);
+    return !n || count > 0 || detach_finalizer(gc, item, FINALIZER_FOREGROUND, err);
 }
 
 /* An owner stands in the same namespace or in none: who named one of elsewhere is told. */
@@ -428,7 +421,7 @@ static bool reconcile_orphan(struct controller *c, const char *key, struct error
     for (size_t i = 0; i < count; i++)
         item_clear(&dependents[i]);
     free(dependents);
-    return ok && remove_finalizer(gc, &owner, FINALIZER_ORPHAN, err);
+    return ok && detach_finalizer(gc, &owner, FINALIZER_ORPHAN, err);
 }
 
 /* --- the graph's feed --- */

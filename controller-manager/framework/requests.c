@@ -184,6 +184,21 @@ bool patch_pod_condition(struct kube_client *c, const cJSON *pod, const char *ph
     return write_settled(answer != NULL, &e, "NotFound", err);
 }
 
+bool delete_if_unchanged(struct kube_client *c, const char *path, const cJSON *object,
+                         const char *propagation, struct error **err)
+{
+    cleanup_json cJSON *options = cJSON_CreateObject();
+    json_set_str(options, "kind", "DeleteOptions");
+    json_set_str(options, "apiVersion", "v1");
+    json_set_str(options, "preconditions.uid", meta_uid(object));
+    json_set_str(options, "preconditions.resourceVersion",
+                 json_str(object, "metadata.resourceVersion"));
+    json_set_str(options, "propagationPolicy", propagation);
+    cleanup_error struct error *e = NULL;
+    cleanup_json cJSON *answer = kube_request(c, "DELETE", path, NULL, options, &e);
+    return write_settled(answer != NULL, &e, "NotFound", err);
+}
+
 bool delete_pod(struct kube_client *c, const cJSON *pod, int64_t grace_seconds, struct error **err)
 {
     cleanup_free char *path = kube_path_new("v1", "pods", meta_ns(pod), meta_name(pod), NULL);

@@ -37,6 +37,10 @@ cJSON *create_pod(struct kube_client *c, cJSON *pod, struct error **err);
 bool patch_pod_condition(struct kube_client *c, const cJSON *pod, const char *phase,
                          const char *type, const char *status, const char *reason,
                          const char *message, struct error **err);
+/* Fails with a Conflict if the stored object is newer than this one. True if it is gone already.
+ * The propagation policy may be NULL. */
+bool delete_if_unchanged(struct kube_client *c, const char *path, const cJSON *object,
+                         const char *propagation, struct error **err);
 bool delete_pod(struct kube_client *c, const cJSON *pod, int64_t grace_seconds,
                 struct error **err); /* true if gone already */
 /* Reads one object. Several of Kubernetes' default roles may list a resource but not get it. */

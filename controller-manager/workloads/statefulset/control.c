@@ -175,15 +175,33 @@ bool stateful_create_pod(const struct stateful_control *c, int64_t ordinal, cons
     return write_settled(created != NULL, &e, NULL, err);
 }
 
+/* e: why it failed, or NULL. */
+static void record_deletion(const struct stateful_control *c, const cJSON *pod,
+                            const struct error *e)
+{
+    cleanup_free char *key = mem_printf("%s/%s", c->set->ns, meta_name(pod));
+    if (!e)
+        expectations_deleted(c->expectations, c->set->key, key, meta_uid(pod));
+    record_pod_event(c, "delete", "Delete", meta_name(pod), e);
+}
+
 bool stateful_delete_pod(const struct stateful_control *c, const cJSON *pod, struct error **err)
 {
     cleanup_error struct error *e = NULL;
-    cleanup_free char *key = mem_printf("%s/%s", c->set->ns, meta_name(pod));
     bool gone = delete_pod(c->client, pod, -1, &e) ||
                 kube_error_is(e, "Conflict"); /* another has its name already */
-    if (gone)
-        expectations_deleted(c->expectations, c->set->key, key, meta_uid(pod));
-    record_pod_event(c, "delete", "Delete", meta_name(pod), gone ? NULL : e);
+    record_deletion(c, pod, gone ? NULL : e);
+    return write_settled(gone, &e, NULL, err);
+}
+
+bool stateful_delete_unchanged_pod(const struct stateful_control *c, const cJSON *pod,
+                                   struct error **err)
+{
+    cleanup_error struct error *e = NULL;
+    cleanup_free char *path = kube_path_new("v1", "pods", c->set->ns, meta_name(pod), NULL);
+    bool gone = delete_if_unchanged(c->client, path, pod, NULL, &e);
+    if (!kube_error_is(e, "Conflict"))
+        record_deletion(c, pod, e);
     return write_settled(gone, &e, NULL, err);
 }
 

@@ -125,7 +125,7 @@ static bool hopeless(const struct look *x, const struct member *m)
 
 /* --- what is to be done with one pod --- */
 
-enum action { ACTION_NONE, ACTION_CREATE, ACTION_SETTLE, ACTION_DELETE };
+enum action { ACTION_NONE, ACTION_CREATE, ACTION_SETTLE, ACTION_DELETE, ACTION_DELETE_UNCHANGED };
 typedef enum action due_fn(const struct look *x, const struct member *m);
 
 static enum action due_for_replica(const struct look *x, const struct member *m)
@@ -134,8 +134,10 @@ static enum action due_for_replica(const struct look *x, const struct member *m)
         return stateful_has_stale_claim(&x->control, m->ordinal)
                    ? ACTION_NONE /* its end wakes us */
                    : ACTION_CREATE;
-    if (!m->ending && (m->terminal || hopeless(x, m)))
+    if (!m->ending && m->terminal)
         return ACTION_DELETE; /* its successor of the same name comes when it is gone */
+    if (!m->ending && hopeless(x, m))
+        return ACTION_DELETE_UNCHANGED;
     bool settled = m->settled || stateful_pod_settled(&x->control, m->pod, m->ordinal);
     return settled ? ACTION_NONE : ACTION_SETTLE;
 }
@@ -156,6 +158,9 @@ static bool apply_pod_action(struct look *x, struct member *m, enum action actio
         return stateful_settle_pod(&x->control, m->pod, m->ordinal, err);
     case ACTION_DELETE:
         m->ending = stateful_delete_pod(&x->control, m->pod, err);
+        return m->ending;
+    case ACTION_DELETE_UNCHANGED:
+        m->ending = stateful_delete_unchanged_pod(&x->control, m->pod, err);
         return m->ending;
     case ACTION_NONE:
         break;
@@ -230,7 +235,8 @@ static bool replace_old(struct look *x, int64_t partition, int64_t most, bool th
         if (!m->pod || m->ending || has_revision(m, x->update) ||
             available(m) != that_are_available)
             continue;
-        if (!apply_pod_action(x, m, ACTION_DELETE, err))
+        if (!apply_pod_action(x, m, that_are_available ? ACTION_DELETE : ACTION_DELETE_UNCHANGED,
+                              err))
             return false;
         most--;
     }

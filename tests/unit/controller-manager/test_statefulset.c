@@ -310,6 +310,38 @@ START_TEST(a_good_template_mends_a_broken_rollout)
 }
 END_TEST
 
+static void become_ready_unseen(struct cluster *c, const char *name)
+{
+    pthread_mutex_lock(&c->api->lock);
+    cJSON *pod = fake_find(c->api, PODS, "x", name)->json;
+    condition_set(conditions_ensure(pod), "Ready", "True", NULL, NULL);
+    fake_stamp(c->api, pod);
+    pthread_mutex_unlock(&c->api->lock);
+}
+
+START_TEST(a_pod_that_is_down_only_in_the_cache_waits_for_its_turn)
+{
+    static const char *const sets[] = {STATEFULSET(3, "a:1", ROLLING),
+                                       STATEFULSET(3, "a:1", ROLLING PARALLEL)};
+    for (size_t i = 0; i < ARRAY_LEN(sets); i++) {
+        struct cluster *c = begin_sets(NAME);
+        cluster_add(c, SETS, sets[i]);
+        reaches(c, settled(c, "3"));
+        fake_change(c->api, PODS, "x", "web-0", "{\"status\":{\"conditions\":[]}}");
+        fake_eventually(status_is(c, "readyReplicas", "2"));
+        become_ready_unseen(c, "web-0");
+        change(c, IMAGE("a:2"));
+        fake_eventually(status_is(c, "observedGeneration", "2"));
+        ck_assert_int_eq(ending(c), 0);
+        fake_change(c->api, PODS, "x", "web-0", "{}"); /* the cache catches up */
+        fake_eventually(has_event(c, "SuccessfulDelete", "delete Pod web-2"));
+        ck_assert_int_eq(ending(c), 1);
+        ck_assert(!has_event(c, "SuccessfulDelete", "web-0") && !has_event(c, "FailedDelete", ""));
+        cluster_free(c);
+    }
+}
+END_TEST
+
 #define CRASHING                                                                                   \
     "{\"status\":{\"conditions\":[],\"containerStatuses\":[{\"state\":{\"waiting\":{\"reason\":"   \
     "\"CrashLoopBackOff\"}}}]}}"
@@ -619,6 +651,7 @@ int main(void)
     ADD(s, as_many_as_max_unavailable_are_replaced_at_once);
     ADD(s, on_delete_nothing_is_replaced_unasked);
     ADD(s, a_good_template_mends_a_broken_rollout);
+    ADD(s, a_pod_that_is_down_only_in_the_cache_waits_for_its_turn);
     ADD(s, a_broken_rollout_takes_no_pod_of_the_good_template);
     ADD(s, a_pod_that_began_to_crash_does_not_hold_up_the_next_template);
     ADD(s, claims_are_saved_while_a_lower_pod_is_down);
