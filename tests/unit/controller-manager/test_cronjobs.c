@@ -235,7 +235,7 @@ static const struct {
     const char *created, *spec, *event; /* or "" */
     int jobs;
 } schedules[] = {
-    {CREATED("2020-05-01T00:00:00Z"), YEARLY ",\"startingDeadlineSeconds\":200", "", 0},
+    {CREATED("2020-05-01T00:00:00Z"), YEARLY ",\"startingDeadlineSeconds\":1", "", 0},
     {CREATED("2020-05-01T00:00:00Z"), YEARLY ",\"startingDeadlineSeconds\":99999999", "", 1},
     {CREATED("1820-05-01T00:00:00Z"), YEARLY,
      "TooManyMissedTimes: too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew",
