@@ -153,6 +153,9 @@ static bool run_command(const struct command *command, const struct invocation *
     if (!(command->traits & COMMAND_FOR_ANYONE) && command != &command_kubectl &&
         !runs_control_plane)
         fallback_add_to_path(one_of(command->name, "init,join,restore,upgrade"));
+    int64_t seconds = 0;
+    if (invocation_seconds(invocation, "timeout", &seconds, NULL)) /* the command reports errors */
+        machine_follow_timeout(seconds * 1000);
     bool locks = (command->traits & COMMAND_LOCKS) && !invocation_has(invocation, "dry-run");
     cleanup_close int lock = locks ? machine_lock(err) : -1;
     return (!locks || lock >= 0) && check_not_duplicate(command, err) &&

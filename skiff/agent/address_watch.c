@@ -21,6 +21,7 @@ enum {
     DUPLICATE_INTERVAL_MS = 10000,
     FIRST_RETRY_MS = 500,
     LAST_RETRY_MS = 5000,
+    LOCK_POLL_MS = 100,
     SETTLE_MS = 300,     /* a DHCP client replaces an address in several steps */
     MESSAGE_GAP_MS = 20, /* limits the work that a flood of messages causes */
 };
@@ -33,9 +34,53 @@ struct watch {
     struct duplicate_watch duplicates;
 };
 
-static bool adopt_under_lock(struct machine *machine, const char *address, struct error **err)
+static void receive_message(const struct watch *watch)
 {
-    cleanup_close int lock = machine_lock(err);
+    if (beacon_receive(&watch->machine, watch->beacon) == BEACON_HERE) {
+        if (machine_is_worker(&watch->machine))
+            maintenance_wake(false);
+        else
+            key_watch_wake();
+    }
+    time_sleep_ms(MESSAGE_GAP_MS);
+}
+
+/* Returns when the addresses have changed, or at the deadline. */
+static void wait_for_change(const struct watch *watch, int changes, int64_t deadline_ms)
+{
+    struct pollfd ready[] = {{.fd = changes, .events = POLLIN},
+                             {.fd = watch->machine.state ? watch->beacon : -1, .events = POLLIN}};
+    for (int64_t left_ms; (left_ms = deadline_ms - time_monotonic_ms()) > 0;) {
+        if (poll(ready, ARRAY_LEN(ready), (int)left_ms) <= 0)
+            continue;
+        if (ready[1].revents)
+            receive_message(watch);
+        if (ready[0].revents && network_addresses_changed(changes) && left_ms > SETTLE_MS)
+            deadline_ms = time_monotonic_ms() + SETTLE_MS;
+    }
+}
+
+/* The command that holds the lock may be waiting for control planes that have moved, so the search
+ * for them goes on meanwhile. */
+static int await_lock(const struct watch *watch, struct error **err)
+{
+    const struct machine *machine = &watch->machine;
+    bool announces = machine_is_control_plane(machine) && json_str(machine->state, "formerAddress");
+    for (int waited_ms = 0;; waited_ms += LOCK_POLL_MS) {
+        bool is_last = waited_ms >= CHECK_INTERVAL_MS; /* the next check continues */
+        int lock = machine_try_lock(is_last ? err : NULL);
+        if (lock >= 0 || is_last)
+            return lock;
+        if (announces && waited_ms % LAST_RETRY_MS == 0)
+            beacon_send(machine, BEACON_HERE, NULL);
+        wait_for_change(watch, -1, time_monotonic_ms() + LOCK_POLL_MS);
+    }
+}
+
+static bool adopt_under_lock(struct watch *watch, const char *address, struct error **err)
+{
+    struct machine *machine = &watch->machine;
+    cleanup_close int lock = await_lock(watch, err);
     cleanup_machine struct machine current = {0};
     if (lock < 0 || !agent_load_machine(&current, err))
         return false;
@@ -69,8 +114,8 @@ static bool follow_address(struct watch *watch, struct error **err)
     cleanup_free char *addresses = machine_node_addresses(machine);
     if (watch->settled && strcmp(watch->settled, addresses) == 0 &&
         strcmp(address, machine_address(machine)) == 0)
-        return !address_record_shared(machine) || adopt_under_lock(machine, address, err);
-    if (!adopt_under_lock(machine, address, err))
+        return !address_record_shared(machine) || adopt_under_lock(watch, address, err);
+    if (!adopt_under_lock(watch, address, err))
         return false;
     bool has_moved = watch->settled || json_str(machine->state, "formerAddress");
     free(watch->settled);
@@ -114,32 +159,6 @@ static bool check(struct watch *watch)
     return !problems.len;
 }
 
-static void receive_message(const struct watch *watch)
-{
-    if (beacon_receive(&watch->machine, watch->beacon) == BEACON_HERE) {
-        if (machine_is_worker(&watch->machine))
-            maintenance_wake(false);
-        else
-            key_watch_wake();
-    }
-    time_sleep_ms(MESSAGE_GAP_MS);
-}
-
-/* Returns when the addresses have changed, or at the deadline. */
-static void wait_for_change(const struct watch *watch, int changes, int64_t deadline_ms)
-{
-    struct pollfd ready[] = {{.fd = changes, .events = POLLIN},
-                             {.fd = watch->machine.state ? watch->beacon : -1, .events = POLLIN}};
-    for (int64_t left_ms; (left_ms = deadline_ms - time_monotonic_ms()) > 0;) {
-        if (poll(ready, ARRAY_LEN(ready), (int)left_ms) <= 0)
-            continue;
-        if (ready[1].revents)
-            receive_message(watch);
-        if (ready[0].revents && network_addresses_changed(changes) && left_ms > SETTLE_MS)
-            deadline_ms = time_monotonic_ms() + SETTLE_MS;
-    }
-}
-
 void *address_watch_run(void *unused)
 {
     struct watch watch = {.beacon = -1};
@@ -156,7 +175,7 @@ void *address_watch_run(void *unused)
 
 void address_watch_prepare_boot(void)
 {
-    cleanup_close int lock = machine_try_lock();
+    cleanup_close int lock = machine_try_lock(NULL);
     cleanup_machine struct machine machine = {0};
     bool is_active = lock >= 0 && agent_load_machine(&machine, NULL);
     if (machine.settings && !duplicate_refuse(&machine, NULL))

@@ -14,12 +14,13 @@
 #include "skiff/agent/beacon.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
+#include "skiff/base/patience.h"
 #include "skiff/cluster/worker_credentials.h"
 #include "skiff/pki/kubeconfig.h"
 
 /* The CA also signs the kubelets' addresses, but only apiservers get this name. */
 #define API_NAME "kubernetes.default.svc"
-enum { PROBE_TIMEOUT_MS = 3000 };
+enum { PROBE_TIMEOUT_MS = 10000 };
 
 static bool has_address_as_host(const char *url)
 {
@@ -34,7 +35,10 @@ static bool probe(struct tls_client *tls, const char *url, int64_t *now, struct 
     struct http_client *http = http_client_new(tls, 0, 0);
     cleanup_free char *full = mem_printf("%s/version", url);
     cleanup_http_response struct http_response response = {0};
-    struct http_request request = {.method = "GET", .url = full, .timeout_ms = PROBE_TIMEOUT_MS};
+    struct http_request request = {.method = "GET",
+                                   .url = full,
+                                   .connect_timeout_ms = patience_ms(NETWORK_CONNECT_MS),
+                                   .timeout_ms = patience_ms(PROBE_TIMEOUT_MS)};
     bool answered = http_exchange(http, &request, &response, err);
     http_client_free(http);
     tls_client_free(tls);

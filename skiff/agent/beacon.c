@@ -13,6 +13,7 @@
 #include "common/tls/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
+#include "skiff/base/patience.h"
 #include "skiff/cluster/store.h"
 
 enum { DISCOVERED_MAX = 8, MESSAGE_MAX = 128 };
@@ -161,7 +162,7 @@ char *beacon_search(const struct machine *machine, const char *ca, const cJSON *
         const cJSON *address;
         cJSON_ArrayForEach (address, addresses)
             send_text(machine, where, address->valuestring);
-        found = wait_for_text(socket, here, ROUND_MS);
+        found = wait_for_text(socket, here, patience_ms(ROUND_MS));
     }
     return found;
 }

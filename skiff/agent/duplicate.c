@@ -12,6 +12,7 @@
 #include "common/http/http_client.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
+#include "skiff/base/patience.h"
 #include "skiff/base/process.h"
 #include "skiff/cluster/api.h"
 #include "skiff/cluster/fence.h"
@@ -20,7 +21,7 @@
 #define NODES  "/api/v1/nodes"
 #define LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 enum {
-    TIMEOUT_MS = 2000,
+    TIMEOUT_MS = 2000, /* it delays a boot; without an answer the node starts, and asks again */
     LEASE_WATCH_MS = 22000, /* a kubelet renews every 10 seconds */
     API_GAP_MS = 50000,
     LIKELY_MS = 10 * 60 * 1000,
@@ -64,7 +65,8 @@ static bool answers_as_this_node(const struct machine *machine, const char *addr
         address_join(address, is_node ? KUBELET_PORT : STORE_CLIENT_PORT);
     cleanup_free char *url = mem_printf("https://%s/healthz", authority);
     cleanup_http_response struct http_response response = {0};
-    struct http_request request = {.method = "GET", .url = url, .timeout_ms = TIMEOUT_MS};
+    struct http_request request = {
+        .method = "GET", .url = url, .timeout_ms = patience_ms(TIMEOUT_MS)};
     bool answered = http_exchange(http, &request, &response, NULL);
     http_client_free(http);
     tls_client_free(tls);
@@ -75,7 +77,9 @@ static cJSON *get_own(const struct machine *machine, const char *collection)
 {
     cleanup_api struct kube_client *client = api_connect_as_machine(machine, NULL);
     cleanup_free char *path = mem_printf("%s/%s", collection, machine_name(machine));
-    return client ? kube_request_timeout(client, "GET", path, NULL, NULL, TIMEOUT_MS, NULL) : NULL;
+    return client ? kube_request_timeout(client, "GET", path, NULL, NULL, patience_ms(TIMEOUT_MS),
+                                         NULL)
+                  : NULL;
 }
 
 static bool another_renews_lease(const struct machine *machine)

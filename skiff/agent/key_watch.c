@@ -36,7 +36,7 @@ static bool follow_cluster(const struct machine *machine, struct buf *problems)
     bool has_old_keys = key_record_is_newer(&record);
     if (!has_old_keys && !revocation_affects_machine(revoked))
         return revoked != NULL;
-    cleanup_close int lock = machine_try_lock();
+    cleanup_close int lock = machine_try_lock(NULL);
     if (lock < 0)
         return false;
     struct error *err = NULL;

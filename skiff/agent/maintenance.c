@@ -16,6 +16,7 @@
 #include "skiff/agent/version_watch.h"
 #include "skiff/agent/worker.h"
 #include "skiff/base/files.h"
+#include "skiff/base/patience.h"
 #include "skiff/cluster/addons.h"
 #include "skiff/cluster/manifests.h"
 #include "skiff/cluster/runtime_classes.h"
@@ -126,7 +127,7 @@ static void run_pass(struct buf *problems)
     agent_note_problem(problems, "read the settings", &err);
     if (is_active) {
         /* The lock is held meanwhile, and commands must not wait long for it. */
-        machine.timeout_ms = LOCKED_TIMEOUT_MS;
+        machine.timeout_ms = patience_ms(LOCKED_TIMEOUT_MS);
         maintain_files(&machine, problems);
     }
     bool is_connected = is_active && !problems->len;

@@ -9,6 +9,7 @@
 #include "common/program/component.h"
 #include "skiff/agent/beacon.h"
 #include "skiff/agent/tasks.h"
+#include "skiff/base/network.h"
 #include "skiff/cluster/control_planes.h"
 #include "skiff/cluster/fence.h"
 #include "skiff/cluster/store.h"
@@ -72,7 +73,7 @@ static void search(const struct machine *machine, struct buf *problems)
     struct error *err = NULL;
     control_planes_record(machine, &err);
     agent_note_problem(problems, "record the store's members", &err);
-    cleanup_json cJSON *hosts = control_planes_with_store();
+    cleanup_json cJSON *hosts = control_planes_with_store(NETWORK_CONNECT_MS);
     const cJSON *host;
     cJSON_ArrayForEach (host, hosts) {
         compare_with(machine, host->valuestring, &err);

@@ -4,6 +4,7 @@
 #include <strings.h>
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "skiff/base/patience.h"
 
 enum { DESCRIPTION_WIDTH = 52, REMINDER_MS = 15000, LONGEST_PAUSE_MS = 250 };
 
@@ -88,7 +89,10 @@ bool wait_until(int64_t timeout_ms, bool (*check)(void *argument, struct error *
     int64_t began = time_monotonic_ms(), reminded = began;
     for (;;) {
         struct error *reason = NULL;
-        if (check(argument, &reason))
+        int64_t outer_ms = patience_set_waited(time_monotonic_ms() - began);
+        bool is_done = check(argument, &reason);
+        patience_set_waited(outer_ms);
+        if (is_done)
             return true;
         int64_t now = time_monotonic_ms();
         if (now - began >= timeout_ms) {

@@ -14,6 +14,6 @@ void console_warn(const char *format, ...) __attribute__((format(printf, 1, 2)))
 bool console_confirm(const char *question, struct error **err);
 
 /* Calls `check` until it succeeds. After timeout_ms the error is that of the last call. During a
- * long wait the reason is printed every 15 seconds. */
+ * long wait the reason is printed every 15 seconds, and the check's timeouts grow (patience.h). */
 bool wait_until(int64_t timeout_ms, bool (*check)(void *argument, struct error **err),
                 void *argument, struct error **err);

@@ -17,6 +17,7 @@
 #include "common/linux/netlink.h"
 #include "common/base/text.h"
 #include "skiff/base/files.h"
+#include "skiff/base/patience.h"
 
 static char *text_of(const struct address *address)
 {
@@ -262,12 +263,12 @@ char *network_split_port(const char *text, int *port)
     return is_ip(host, 0) || !name_dns_subdomain(host) ? mem_strdup(host) : NULL;
 }
 
-bool network_can_connect(const char *host, int port, int timeout_ms, struct error **err)
+bool network_can_connect(const char *host, int port, int usual_ms, struct error **err)
 {
     cleanup_free char *authority = address_join(host, port);
     cleanup_free char *url = mem_printf("http://%s", authority);
     cleanup_connection struct connection *connection =
-        connection_open(url, NULL, timeout_ms, -1, err);
+        connection_open(url, NULL, patience_ms(usual_ms), -1, err);
     return connection != NULL;
 }
 

@@ -35,6 +35,10 @@ bool network_ranges_overlap(const char *a, const char *b);
 /* Splits "HOST", "HOST:PORT", "[IPV6]:PORT" or "https://HOST:PORT". *port stays if none is given.
  * Returns the host in lower case, or NULL if the text is malformed. */
 char *network_split_port(const char *text, int *port);
-bool network_can_connect(const char *host, int port, int timeout_ms, struct error **err);
+/* The kernel accepts a connection however busy its machine is. This allows for one lost SYN, which
+ * is sent again after a second, and a round trip of two seconds. */
+enum { NETWORK_CONNECT_MS = 3000 };
+/* Waits for patience_ms(usual_ms). */
+bool network_can_connect(const char *host, int port, int usual_ms, struct error **err);
 /* Who listens on a port: "nginx (pid 12)", or "another program". protocol is "tcp" or "udp". */
 char *network_port_user(const char *protocol, int port);

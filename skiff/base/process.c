@@ -1,6 +1,7 @@
 #include "skiff/base/process.h"
 #include <string.h>
 #include "common/base/mem.h"
+#include "skiff/base/patience.h"
 
 /* Long enough to import images or pack a backup on a slow disk. */
 enum { DEFAULT_TIMEOUT_MS = 30 * 60 * 1000 };
@@ -29,7 +30,7 @@ bool process_run_within(int64_t timeout_ms, const char *const *argv, int input, 
 
 bool process_run(const char *const *argv, int input, struct buf *output, struct error **err)
 {
-    return process_run_within(DEFAULT_TIMEOUT_MS, argv, input, output, err);
+    return process_run_within(patience_ms(DEFAULT_TIMEOUT_MS), argv, input, output, err);
 }
 
 char *process_find(const char *program)

@@ -10,7 +10,7 @@
  * it prints is appended to output, which may be NULL, and is part of the error if it fails. */
 bool process_run_within(int64_t timeout_ms, const char *const *argv, int input, struct buf *output,
                         struct error **err);
-/* The same with a timeout of 30 minutes. */
+/* The same with a timeout of 30 minutes, or more (patience.h). */
 bool process_run(const char *const *argv, int input, struct buf *output, struct error **err);
 /* Returns the path of a program on the PATH, which the caller frees, or NULL. */
 char *process_find(const char *program);

@@ -4,6 +4,7 @@
 #include "skiff/cluster/api.h"
 #include <stdarg.h>
 #include <string.h>
+#include <sys/param.h>
 #include "common/base/address.h"
 #include "common/component/component_main.h"
 #include "common/program/component.h"
@@ -12,6 +13,7 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "skiff/base/files.h"
+#include "skiff/base/patience.h"
 #include "skiff/machine/kind_node.h"
 #include "skiff/pki/kubeconfig.h"
 
@@ -67,7 +69,7 @@ cJSON *api_get(struct kube_client *client, struct error **err, const char *forma
     va_start(arguments, format);
     vsnprintf(path, sizeof path, format, arguments);
     va_end(arguments);
-    return kube_request_timeout(client, "GET", path, NULL, NULL, GET_TIMEOUT_MS, err);
+    return kube_request_timeout(client, "GET", path, NULL, NULL, patience_ms(GET_TIMEOUT_MS), err);
 }
 
 cJSON *api_request_retrying(struct kube_client *client, const char *method, const cJSON *body,
@@ -81,11 +83,12 @@ cJSON *api_request_retrying(struct kube_client *client, const char *method, cons
     const char *type = strcmp(method, "PATCH") == 0 ? "application/merge-patch+json" : NULL;
     /* A command reads before it writes, so a server that does not answer a write is only busy. */
     int attempts_min = strcmp(method, "GET") == 0 ? 1 : WRITE_ATTEMPTS_MIN;
-    int64_t end = time_monotonic_ms() + RETRY_FOR_MS;
+    int64_t end = time_monotonic_ms() + patience_ms(RETRY_FOR_MS);
     for (int attempt = 1;; attempt++, time_sleep_ms(RETRY_PAUSE_MS)) {
         struct error *failure = NULL;
-        cJSON *answer =
-            kube_request_timeout(client, method, path, type, body, GET_TIMEOUT_MS, &failure);
+        int timeout_ms = GET_TIMEOUT_MS * MIN(attempt, WRITE_ATTEMPTS_MIN);
+        cJSON *answer = kube_request_timeout(client, method, path, type, body,
+                                             patience_ms(timeout_ms), &failure);
         if (answer)
             return answer;
         bool may_pass = failure->code == 0 || failure->code == 503 || failure->code == 504;
@@ -127,7 +130,8 @@ static bool get_page(const char *server, const char *path, struct http_response 
         tls_client_new(CA_FILE, APISERVER_PAIR ".crt", APISERVER_PAIR ".key", false);
     struct http_client *http = http_client_new(tls, 0, 0);
     cleanup_free char *url = mem_printf("%s%s", server, path);
-    struct http_request request = {.method = "GET", .url = url, .timeout_ms = READY_TIMEOUT_MS};
+    struct http_request request = {
+        .method = "GET", .url = url, .timeout_ms = patience_ms(READY_TIMEOUT_MS)};
     bool answered = http_exchange(http, &request, response, err);
     http_client_free(http);
     tls_client_free(tls);

@@ -2,7 +2,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 
-enum { SILENCE_MAX_MS = 2000 };
+enum { SILENCE_MAX_MS = 2000 }; /* then an ordinary GET follows */
 
 struct awaited {
     bool (*is_done)(const cJSON *object);

@@ -11,6 +11,7 @@
 #include "common/tls/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/base/json_file.h"
+#include "skiff/base/patience.h"
 #include "skiff/base/process.h"
 #include "skiff/base/tree.h"
 #include "skiff/cluster/store_data.h"
@@ -62,7 +63,7 @@ bool backup_is_ours(const char *path)
 {
     cleanup_buf struct buf names = {0};
     if (!begins_with_snapshot(path) ||
-        !run_tar(path, ARGV("tar", "-tzf", "-"), LIST_TIMEOUT_MS, &names, NULL))
+        !run_tar(path, ARGV("tar", "-tzf", "-"), patience_ms(LIST_TIMEOUT_MS), &names, NULL))
         return false;
     char *rest = names.data;
     strsep(&rest, "\n");

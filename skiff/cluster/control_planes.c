@@ -7,8 +7,6 @@
 #include "skiff/cluster/api.h"
 #include "skiff/cluster/store.h"
 
-enum { CONNECT_TIMEOUT_MS = 1000 };
-
 void control_planes_add(cJSON *hosts, const char *url)
 {
     int port;
@@ -83,20 +81,20 @@ bool control_planes_has_others(void)
     return cJSON_GetArraySize(json_get(record, "members")) > 0;
 }
 
-cJSON *control_planes_with_store(void)
+cJSON *control_planes_with_store(int connect_ms)
 {
     cleanup_json cJSON *known = control_planes_known();
     cJSON *hosts = cJSON_CreateArray();
     const cJSON *host;
     cJSON_ArrayForEach (host, known)
-        if (network_can_connect(host->valuestring, STORE_CLIENT_PORT, CONNECT_TIMEOUT_MS, NULL))
+        if (network_can_connect(host->valuestring, STORE_CLIENT_PORT, connect_ms, NULL))
             json_append_str(hosts, host->valuestring);
     return hosts;
 }
 
 char *control_planes_find_quorum(const struct machine *machine, uint64_t cluster_id)
 {
-    cleanup_json cJSON *hosts = control_planes_with_store();
+    cleanup_json cJSON *hosts = control_planes_with_store(NETWORK_CONNECT_MS);
     const cJSON *host;
     cJSON_ArrayForEach (host, hosts) {
         char *url = store_client_url(machine, host->valuestring);

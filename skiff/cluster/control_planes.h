@@ -14,7 +14,7 @@ bool control_planes_record(const struct machine *machine, struct error **err);
 /* Whether that record names another member. */
 bool control_planes_has_others(void);
 /* Those of the known hosts on which a store accepts connections, as a new array. */
-cJSON *control_planes_with_store(void);
+cJSON *control_planes_with_store(int connect_ms);
 /* The client URL of another member that has a quorum, or NULL. A cluster_id of 0 matches any. The
  * caller frees it. */
 char *control_planes_find_quorum(const struct machine *machine, uint64_t cluster_id);

@@ -11,6 +11,7 @@
 #include "common/base/mem.h"
 #include "skiff/base/console.h"
 #include "skiff/base/network.h"
+#include "skiff/base/patience.h"
 #include "skiff/base/problems.h"
 #include "skiff/base/process.h"
 #include "skiff/cluster/api.h"
@@ -143,7 +144,7 @@ static bool carries_full_segment(int fd)
         return false;
     size_t size = (size_t)segment < sizeof record ? (size_t)segment : sizeof record;
     return send(fd, record, size, MSG_NOSIGNAL) == (ssize_t)size &&
-           wait_until(PROBE_TIMEOUT_MS, is_acknowledged, &fd, NULL);
+           wait_until(patience_ms(PROBE_TIMEOUT_MS), is_acknowledged, &fd, NULL);
 }
 
 static bool node_answers(void *argument, struct error **err)

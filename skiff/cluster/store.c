@@ -12,8 +12,10 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "skiff/base/files.h"
+#include "skiff/base/network.h"
+#include "skiff/base/patience.h"
 
-enum { CONNECT_TIMEOUT_MS = 3000, CALL_TIMEOUT_MS = 15000 };
+enum { HEALTH_TIMEOUT_MS = 10000, CALL_TIMEOUT_MS = 15000 };
 
 static char *url_of(const char *host, int port)
 {
@@ -55,7 +57,7 @@ static bool exchange(const struct machine *machine, struct http_request *request
 {
     struct tls_client *tls = new_tls_client(machine);
     struct http_client *http = http_client_new(tls, 0, 0);
-    request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
+    request->connect_timeout_ms = patience_ms(NETWORK_CONNECT_MS);
     bool ok = http_exchange(http, request, response, err);
     http_client_free(http);
     tls_client_free(tls);
@@ -72,7 +74,8 @@ static cJSON *call(const struct machine *machine, const char *url, const char *p
                                    .url = full,
                                    .body = text,
                                    .body_len = text ? strlen(text) : 0,
-                                   .timeout_ms = body ? CALL_TIMEOUT_MS : CONNECT_TIMEOUT_MS};
+                                   .timeout_ms =
+                                       patience_ms(body ? CALL_TIMEOUT_MS : HEALTH_TIMEOUT_MS)};
     cleanup_http_response struct http_response response = {0};
     if (!exchange(machine, &request, &response, err))
         return NULL;
@@ -269,7 +272,7 @@ bool store_get_status(const struct machine *machine, const char *url, struct sto
         .revision = number_at(answer, "header.revision"),
         .last_index = number_at(answer, "raftIndex"),
         .size_bytes = number_at(answer, "dbSize"),
-        .has_leader = number_at(answer, "leader") != 0};
+        .leader = strtoull(json_str_or(answer, "leader", "0"), NULL, 10)};
     return answer != NULL;
 }
 

@@ -29,9 +29,8 @@ bool store_is_healthy(const struct machine *machine, const char *url, struct err
 
 /* What a member says of itself, with or without a quorum. */
 struct store_status {
-    uint64_t cluster_id;
+    uint64_t cluster_id, leader; /* leader: its ID, or 0 */
     int64_t revision, last_index, size_bytes;
-    bool has_leader;
 };
 bool store_get_status(const struct machine *machine, const char *url, struct store_status *status,
                       struct error **err);

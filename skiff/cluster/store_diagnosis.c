@@ -88,9 +88,9 @@ static void explain_failure(const struct machine *machine, const char *url, cons
     struct store_status status;
     cleanup_free char *port = mem_printf("%d", STORE_PEER_PORT);
     bool answers = store_get_status(machine, url, &status, NULL);
-    if (status.has_leader && !check_alarms(machine, url, err))
+    if (status.leader && !check_alarms(machine, url, err))
         return;
-    if (machine_runs_store(machine) && (!answers || status.has_leader))
+    if (machine_runs_store(machine) && (!answers || status.leader))
         problem_set(err, PROBLEM_STORE_UNRESPONSIVE, ARGV(failure));
     else if (!store_is_etcd_lite(machine))
         problem_set(err, PROBLEM_ETCD_DOWN, ARGV(failure));

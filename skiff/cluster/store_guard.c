@@ -8,7 +8,11 @@
 #include "skiff/cluster/store_data.h"
 #include "skiff/cluster/store_disk.h"
 
-enum { WAIT_MS = 4000, POLL_MS = 250 };
+enum {
+    WAIT_MS = 4000, /* then the service manager tries again */
+    POLL_MS = 250,
+    CONNECT_MS = 1000, /* it delays the store's start, and the agent repeats the search */
+};
 
 bool store_guard_check_replacement(const struct machine *machine, struct error **err)
 {
@@ -54,7 +58,7 @@ static bool is_held(const struct machine *machine, const char *component)
 
 static bool check_no_successor(const struct machine *machine, struct error **err)
 {
-    cleanup_json cJSON *hosts = control_planes_with_store();
+    cleanup_json cJSON *hosts = control_planes_with_store(CONNECT_MS);
     const cJSON *host;
     cJSON_ArrayForEach (host, hosts)
         if (fence_compare(machine, host->valuestring) == FENCE_SUCCESSOR)

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/http/http_client.h"
 #include "skiff/base/files.h"
+#include "skiff/base/patience.h"
 
 enum { TIMEOUT_MS = 240000 };
 
@@ -38,7 +39,7 @@ cJSON *store_socket_call(const char *directory, const char *method, const cJSON 
                                       .unix_socket = socket,
                                       .body = body,
                                       .body_len = strlen(body),
-                                      .timeout_ms = TIMEOUT_MS};
+                                      .timeout_ms = patience_ms(TIMEOUT_MS)};
     cleanup_http_response struct http_response response = {0};
     struct http_client *client = http_client_new(NULL, 0, 0);
     bool was_answered = http_exchange(client, &post, &response, err);

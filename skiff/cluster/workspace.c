@@ -9,6 +9,7 @@
 #include "common/base/mem.h"
 #include "skiff/base/files.h"
 #include "skiff/base/free_space.h"
+#include "skiff/base/patience.h"
 #include "skiff/cluster/store_data.h"
 #include "skiff/machine/restore_places.h"
 
@@ -81,7 +82,7 @@ bool workspace_unpack(struct workspace *workspace, const char *backup,
     if (!create(workspace, backup, err))
         return false;
     cleanup_free char *directory = mem_printf("%s/content", workspace->directory);
-    return backup_unpack(backup, directory, UNPACK_TIMEOUT_MS, content, err) ||
+    return backup_unpack(backup, directory, patience_ms(UNPACK_TIMEOUT_MS), content, err) ||
            explain_failure(workspace, err);
 }
 

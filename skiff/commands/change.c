@@ -15,6 +15,7 @@
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
+#include "skiff/base/patience.h"
 #include "skiff/base/process.h"
 #include "skiff/cluster/backup.h"
 #include "skiff/cluster/store_guard.h"
@@ -78,7 +79,7 @@ static bool try_locks(void *argument, struct error **err)
 {
     struct change *change = argument;
     if (change->machine_lock < 0 && flock(change->change_lock, LOCK_EX | LOCK_NB) == 0)
-        change->machine_lock = machine_try_lock();
+        change->machine_lock = machine_try_lock(NULL);
     if (change->machine_lock < 0)
         error_setf(err,
                    "another skiff command is changing this machine; wait until it has finished");
@@ -87,7 +88,8 @@ static bool try_locks(void *argument, struct error **err)
 
 static bool lock_and_reload(struct change *change, struct error **err)
 {
-    return wait_until(is_service(change) ? INT64_MAX : LOCK_WAIT_MS, try_locks, change, err) &&
+    return wait_until(is_service(change) ? INT64_MAX : patience_ms(LOCK_WAIT_MS), try_locks, change,
+                      err) &&
            reload(change, err);
 }
 

@@ -31,8 +31,6 @@
 #include "skiff/base/timeline.h"
 #include "skiff/cluster/await.h"
 
-enum { CONNECT_TIMEOUT_MS = 3000 };
-
 /* What the steps need besides the machine. */
 static struct {
     struct token token;
@@ -122,7 +120,7 @@ static bool store_ports_are_open(const char *host, struct error **err)
 {
     static const int ports[] = {STORE_CLIENT_PORT, STORE_PEER_PORT};
     for (size_t i = 0; i < ARRAY_LEN(ports); i++)
-        if (!network_can_connect(host, ports[i], CONNECT_TIMEOUT_MS, NULL)) {
+        if (!network_can_connect(host, ports[i], NETWORK_CONNECT_MS, NULL)) {
             error_setf(err, "TCP port %d of the control plane %s is blocked", ports[i], host);
             return false;
         }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "common/base/mem.h"
 #include "skiff/base/files.h"
+#include "skiff/base/network.h"
 #include "skiff/cluster/control_planes.h"
 #include "skiff/cluster/fence.h"
 #include "skiff/cluster/store.h"
@@ -51,7 +52,7 @@ static bool check_survivor(const struct machine *machine, const char *host, stru
 
 static bool check_survivors(const struct machine *machine, struct error **err)
 {
-    cleanup_json cJSON *hosts = control_planes_with_store();
+    cleanup_json cJSON *hosts = control_planes_with_store(NETWORK_CONNECT_MS);
     const cJSON *host;
     cJSON_ArrayForEach (host, hosts)
         if (!check_survivor(machine, host->valuestring, err))

@@ -52,7 +52,8 @@ static bool serves_cluster(const struct machine *machine, const char *endpoint, 
     cleanup_free char *api = mem_printf("https://%s", authority);
     cleanup_free char *store = store_client_url(machine, host);
     return api_search_probe_with(api, ca, &(int64_t){0}, NULL) ||
-           (machine_is_set_up() && network_can_connect(host, STORE_CLIENT_PORT, 1000, NULL) &&
+           (machine_is_set_up() &&
+            network_can_connect(host, STORE_CLIENT_PORT, NETWORK_CONNECT_MS, NULL) &&
             store_get_status(machine, store, &(struct store_status){0}, NULL));
 }
 

@@ -72,6 +72,7 @@ static char *default_address_elsewhere(int family, const char *usual)
 
 int64_t address_grace_ms(const struct machine *machine)
 {
+    /* For a DHCP client. If it takes longer, the node returns to its interface afterwards. */
     enum { GRACE_MS = 5000, DOUBTFUL_GRACE_MS = 60000 };
     struct interface_addresses list = list_usual_interface(machine);
     bool is_doubtful = shared_address_classify(machine->state, &list).doubtful;

@@ -12,6 +12,7 @@
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
+#include "skiff/base/patience.h"
 #include "skiff/machine/revision.h"
 #include "skiff/machine/settings_file.h"
 #include "skiff/machine/supplied_files.h"
@@ -45,6 +46,11 @@ static cJSON *read_state(struct error **err)
     return NULL;
 }
 
+void machine_follow_timeout(int64_t timeout_ms)
+{
+    patience_follow_setting(timeout_ms, settings_duration_ms(NULL, "timeout"));
+}
+
 bool machine_prepare(struct machine *machine, const char *config, const cJSON *overrides,
                      struct error **err)
 {
@@ -55,7 +61,10 @@ bool machine_prepare(struct machine *machine, const char *config, const cJSON *o
         return false;
     settings_overlay(machine->settings, overrides);
     machine->state = machine_is_set_up() ? read_state(err) : cJSON_CreateObject();
-    return machine->state && settings_validate(machine->settings, err);
+    if (!machine->state || !settings_validate(machine->settings, err))
+        return false;
+    machine_follow_timeout(settings_duration_ms(machine->settings, "timeout"));
+    return true;
 }
 
 bool machine_load(struct machine *machine, struct error **err)
@@ -63,6 +72,7 @@ bool machine_load(struct machine *machine, struct error **err)
     if (machine_is_set_up()) {
         machine->state = read_state(err);
         machine->settings = machine->state ? revision_settings(machine->state, err) : NULL;
+        machine_follow_timeout(settings_duration_ms(machine->settings, "timeout"));
         return machine->settings != NULL;
     }
     error_setf(err, "this machine is not part of a cluster; run `skiff init` or `skiff join`");
@@ -115,13 +125,13 @@ static int lock_within(int64_t timeout_ms, struct error **err)
 
 int machine_lock(struct error **err)
 {
-    enum { WAIT_MS = 60000 }; /* longer than the agent ever holds it */
-    return lock_within(WAIT_MS, err);
+    enum { WAIT_MS = 60000 }; /* longer than the agent holds it */
+    return lock_within(patience_ms(WAIT_MS), err);
 }
 
-int machine_try_lock(void)
+int machine_try_lock(struct error **err)
 {
-    return lock_within(0, NULL);
+    return lock_within(0, err);
 }
 
 const char *machine_name(const struct machine *machine)

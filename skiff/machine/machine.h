@@ -47,7 +47,7 @@ bool machine_save_state(const struct machine *machine, struct error **err);
 /* Keeps other commands from changing the machine. Returns a descriptor to close, or -1. */
 int machine_lock(struct error **err);
 /* The same without waiting. */
-int machine_try_lock(void);
+int machine_try_lock(struct error **err);
 
 const char *machine_name(const struct machine *machine);
 const char *machine_address(const struct machine *machine);
@@ -59,6 +59,8 @@ char *machine_api_endpoint(const struct machine *machine);
 char *machine_service_address(const struct machine *machine, unsigned offset);
 enum { API_SERVICE_OFFSET = 1, DNS_SERVICE_OFFSET = 10 };
 int64_t machine_timeout_ms(const struct machine *machine);
+/* Lengthens single attempts (base/patience.h) for a step's timeout. Loading a machine does so. */
+void machine_follow_timeout(int64_t timeout_ms);
 
 bool machine_is_control_plane(const struct machine *machine);
 /* Whether it was started from a prepared image. Other clusters nearby may then have the same CA. */

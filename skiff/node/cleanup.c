@@ -14,6 +14,7 @@
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
+#include "skiff/base/patience.h"
 #include "skiff/base/process.h"
 #include "skiff/node/cni_plugins.h"
 #include "skiff/node/inventory.h"
@@ -222,7 +223,7 @@ bool cleanup_network(const struct machine *machine, struct error **err)
 static bool remove_pods(const struct machine *machine, struct error **err)
 {
     cleanup_free char *state = inventory_containerd_state();
-    if (!wait_until(KILL_WAIT_MS, kill_containers, (void *)machine, err))
+    if (!wait_until(patience_ms(KILL_WAIT_MS), kill_containers, (void *)machine, err))
         return false;
     /* The slice is not loaded if no pod ever ran. containerd's unit lingers as long as it has
      * shims. */
@@ -247,6 +248,6 @@ bool cleanup_pods(const struct machine *machine, struct error **err)
 bool cleanup_pods_gracefully(const struct machine *machine, struct error **err)
 {
     signal_all(CONTAINERS, SIGTERM);
-    wait_until(TERM_WAIT_MS, containers_have_ended, NULL, NULL);
+    wait_until(patience_ms(TERM_WAIT_MS), containers_have_ended, NULL, NULL);
     return remove_pods(machine, err);
 }

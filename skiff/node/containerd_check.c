@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "skiff/base/console.h"
+#include "skiff/base/patience.h"
 #include "skiff/base/process.h"
 #include "skiff/base/toml_tree.h"
 #include "skiff/node/handlers.h"
@@ -15,7 +16,7 @@ static bool dump_config(const cJSON *config, struct buf *dump, struct error **er
     cleanup_error struct error *failure = NULL;
     const struct child_command command = {
         .argv = ARGV("containerd", "--config", "/proc/self/fd/0", "config", "dump"),
-        .timeout_ms = TIMEOUT_MS,
+        .timeout_ms = patience_ms(TIMEOUT_MS),
         .in.buffer = &(struct buf){.data = text, .len = strlen(text)},
         .out.buffer = dump,
         .err.buffer = &messages};
@@ -65,7 +66,8 @@ bool containerd_check(const cJSON *config, const cJSON *drop_ins, bool warns, st
     if (!handler)
         error_setf(err, "default_runtime_name: there is no runtime \"%s\"", name);
     if (!handler || !handler_is_usable(handler, err) || !dump_config(config, &dump, err) ||
-        (*binary && !process_run_within(TIMEOUT_MS, ARGV(binary, "--version"), -1, NULL, err)))
+        (*binary &&
+         !process_run_within(patience_ms(TIMEOUT_MS), ARGV(binary, "--version"), -1, NULL, err)))
         return false;
     if (warns)
         warn_of_unused_parts(config, drop_ins, buf_str(&dump));

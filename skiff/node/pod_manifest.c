@@ -95,7 +95,7 @@ bool pod_manifest_port_is_open(const struct pod_component *pod, const struct mac
 {
     int port;
     cleanup_free char *host = probe_address(pod, machine, &port);
-    return !port || network_can_connect(host, port, 1000, err);
+    return !port || network_can_connect(host, port, NETWORK_CONNECT_MS, err);
 }
 
 static void set_probes(cJSON *container, const struct pod_component *pod,

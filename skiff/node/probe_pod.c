@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "common/linux/child.h"
 #include "skiff/base/files.h"
+#include "skiff/base/patience.h"
 
 #define OWN_NAMESPACE "/proc/thread-self/ns/net"
 
@@ -58,7 +59,7 @@ static bool run_plugin(struct probe_pod *pod, const char *command, struct error 
     cleanup_free char *path = mem_printf("CNI_NETNS=/proc/%d/fd/%d", getpid(), pod->namespace);
     cleanup_buf struct buf output = {0};
     struct child_command plugin = {.argv = ARGV(program),
-                                   .timeout_ms = PLUGIN_TIMEOUT_MS,
+                                   .timeout_ms = patience_ms(PLUGIN_TIMEOUT_MS),
                                    .env = ARGV(verb, id, path, "CNI_IFNAME=eth0"),
                                    .in.buffer = &pod->config,
                                    .out.buffer = &output};
@@ -108,7 +109,8 @@ void probe_pod_cleanup(struct probe_pod **pod)
 /* A socket stays in the namespace in which it was created. Fails with errno. */
 static bool connect_socket(const struct probe_pod *pod, const struct addrinfo *to, int *fd)
 {
-    const struct timeval timeout = {PROBE_TIMEOUT_MS / 1000, PROBE_TIMEOUT_MS % 1000 * 1000L};
+    int timeout_ms = patience_ms(PROBE_TIMEOUT_MS);
+    const struct timeval timeout = {timeout_ms / 1000, timeout_ms % 1000 * 1000L};
     if (setns(pod->namespace, CLONE_NEWNET) != 0)
         return false;
     *fd = socket(to->ai_family, to->ai_socktype | SOCK_CLOEXEC, 0);

@@ -11,7 +11,7 @@ void probe_pod_cleanup(struct probe_pod **pod);
 #define cleanup_probe_pod __attribute__((cleanup(probe_pod_cleanup)))
 
 /* Connects from the pod, with SOCK_STREAM or SOCK_DGRAM. Returns a descriptor, or -1. Connecting,
- * sending and receiving each time out after PROBE_TIMEOUT_MS. */
+ * sending and receiving each time out after patience_ms(PROBE_TIMEOUT_MS). */
 int probe_pod_connect(const struct probe_pod *pod, int type, const char *address, int port,
                       struct error **err);
 enum { PROBE_TIMEOUT_MS = 1500 };

@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
+#include "skiff/base/patience.h"
 
 #define SCRIPT_MARK "# Written by skiff."
 enum { TERM_WAIT_MS = 10000 };
@@ -56,7 +57,8 @@ static bool has_ended(void *argument, struct error **err)
 static bool stop(const struct machine *machine, const char *name, struct error **err)
 {
     struct control control = {machine, name, "d", main_pid(machine, name)};
-    if (!send_commands(&control, NULL) || wait_until(TERM_WAIT_MS, has_ended, &control, NULL))
+    if (!send_commands(&control, NULL) ||
+        wait_until(patience_ms(TERM_WAIT_MS), has_ended, &control, NULL))
         return true;
     control.commands = "k";
     return send_commands(&control, err) &&

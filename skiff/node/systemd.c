@@ -89,6 +89,7 @@ static void add_confinement(struct buf *unit, const struct component *component)
     buf_adds(unit, "# The broker exits by itself, just after the component.\nKillMode=process\n");
 }
 
+/* The timeouts only end a program that hangs, and systemd then starts it again without limit. */
 static char *unit_text(const struct component *component, const struct machine *machine)
 {
     struct buf unit = {0};

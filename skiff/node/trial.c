@@ -15,6 +15,7 @@
 #include "common/linux/id_map.h"
 #include "common/linux/remove_tree.h"
 #include "skiff/base/files.h"
+#include "skiff/base/patience.h"
 #include "skiff/base/process.h"
 
 enum { COMMAND_TIMEOUT_MS = 60 * 1000 };
@@ -52,7 +53,7 @@ static bool write_bundle(const char *bundle, const char *cgroup, struct error **
 {
     cleanup_buf struct buf defaults = {0};
     struct child_command print_defaults = {.argv = ARGV("ctr", "oci", "spec"),
-                                           .timeout_ms = COMMAND_TIMEOUT_MS,
+                                           .timeout_ms = patience_ms(COMMAND_TIMEOUT_MS),
                                            .out.buffer = &defaults};
     cleanup_json cJSON *config = child_run(&print_defaults, err) == 0
                                      ? json_parse(buf_str(&defaults), defaults.len, err)
@@ -82,11 +83,11 @@ static bool run_bundle(const char *runtime, const char *bundle, bool uses_system
     memcpy(argv + 4 + uses_systemd, ARGV("run", "--bundle", bundle, id), 5 * sizeof *argv);
     cleanup_buf struct buf output = {0};
     cleanup_error struct error *failure = NULL;
-    if (process_run_within(COMMAND_TIMEOUT_MS, argv, -1, &output, &failure))
+    if (process_run_within(patience_ms(COMMAND_TIMEOUT_MS), argv, -1, &output, &failure))
         return true;
     error_setf(err, "%s", output.len ? output.data : error_message(failure));
-    process_run_within(COMMAND_TIMEOUT_MS, ARGV(runtime, root, "delete", "--force", id), -1, NULL,
-                       NULL);
+    process_run_within(patience_ms(COMMAND_TIMEOUT_MS),
+                       ARGV(runtime, root, "delete", "--force", id), -1, NULL, NULL);
     return false;
 }
 

@@ -7,6 +7,7 @@
 #include "common/program/features.h"
 #include "skiff/base/component_log.h"
 #include "skiff/base/console.h"
+#include "skiff/base/patience.h"
 #include "skiff/base/process.h"
 #include "skiff/base/tree.h"
 #include "skiff/machine/emulation.h"
@@ -20,7 +21,7 @@ static bool check_program(const char *name, struct error **err)
     cleanup_free char *path = mem_printf("%s/%s", paths_programs(), name);
     cleanup_buf struct buf output = {0};
     struct child_command command = {.argv = ARGV(path, "--help"),
-                                    .timeout_ms = TIMEOUT_MS,
+                                    .timeout_ms = patience_ms(TIMEOUT_MS),
                                     .err.buffer = &output,
                                     .own_session = true};
     cleanup_error struct error *failure = NULL;
@@ -49,7 +50,7 @@ static bool run_check(const struct component *component, const struct machine *m
     json_append_str(command, last_flag);
     cleanup_free const char **argv = process_argv_of(command);
     cleanup_buf struct buf log = {0};
-    if (!process_run_within(TIMEOUT_MS, argv, -1, &log, err))
+    if (!process_run_within(patience_ms(TIMEOUT_MS), argv, -1, &log, err))
         return false;
     if (cJSON_GetArraySize(json_path(machine->settings, component->extra_args)))
         component_log_warnings(component->extra_args, log.data, warnings);
@@ -106,7 +107,7 @@ static bool check_with_proxy(const char *subject, const char *version, const cha
     cleanup_free char *program = mem_printf("%s/kube-proxy", paths_programs());
     cleanup_buf struct buf log = {0};
     if (!process_run_within(
-            TIMEOUT_MS,
+            patience_ms(TIMEOUT_MS),
             ARGV(program, "--emulated-version", version, flag, value, "--validate-only"), -1, &log,
             err)) {
         error_wrap(err, "kube-proxy would not start; see %s", subject);
@@ -173,7 +174,8 @@ static char *ask(const char *name, const struct machine *machine, const char *fl
 char *validation_read_store(const struct machine *machine, struct error **err)
 {
     enum { LARGE_STORE_TIMEOUT_MS = 30 * 60 * 1000 };
-    char *cluster = ask("apiserver", machine, "--validate-store", LARGE_STORE_TIMEOUT_MS, err);
+    char *cluster =
+        ask("apiserver", machine, "--validate-store", patience_ms(LARGE_STORE_TIMEOUT_MS), err);
     if (!cluster)
         error_wrap(err, "the apiserver could not read the cluster's objects");
     return cluster;
@@ -181,7 +183,7 @@ char *validation_read_store(const struct machine *machine, struct error **err)
 
 char *validation_describe_encryption(const struct machine *machine, struct error **err)
 {
-    return ask("apiserver", machine, "--print-encryption", TIMEOUT_MS, err);
+    return ask("apiserver", machine, "--print-encryption", patience_ms(TIMEOUT_MS), err);
 }
 
 cJSON *validation_preview_node(const struct machine *machine)
@@ -189,13 +191,13 @@ cJSON *validation_preview_node(const struct machine *machine)
     cleanup_free char *images =
         tree_nearest_existing(settings_text(machine->settings, "containerd.root"));
     cleanup_free char *flag = mem_printf("--preview=%s", images);
-    cleanup_free char *text = ask("kubelet", machine, flag, TIMEOUT_MS, NULL);
+    cleanup_free char *text = ask("kubelet", machine, flag, patience_ms(TIMEOUT_MS), NULL);
     return text ? json_parse(text, strlen(text), NULL) : NULL;
 }
 
 bool validation_try_pod(const struct machine *machine, struct error **err)
 {
-    cleanup_free char *output = ask("kubelet", machine, "--try-pod", TIMEOUT_MS, err);
+    cleanup_free char *output = ask("kubelet", machine, "--try-pod", patience_ms(TIMEOUT_MS), err);
     if (!output)
         error_wrap(err, "containerd cannot start a pod");
     return output != NULL;

@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "skiff/base/network.h"
+#include "skiff/base/patience.h"
 #include "skiff/cluster/addons.h"
 #include "skiff/cluster/pod_paths.h"
 #include "skiff/cluster/reachability.h"
@@ -15,6 +16,17 @@
 #include "skiff/status/checks.h"
 
 enum { PATIENCE_MS = 3000 };
+
+static void report_leader(const struct machine *machine, const char *url, const cJSON *members)
+{
+    struct store_status status;
+    if (cJSON_GetArraySize(members) < 2 || !store_get_status(machine, url, &status, NULL))
+        return;
+    const cJSON *member;
+    cJSON_ArrayForEach (member, members)
+        if (strtoull(json_str_or(member, "ID", ""), NULL, 10) == status.leader)
+            report_ok("leader", "%s leads the store", json_str_or(member, "name", "a new member"));
+}
 
 static void check_members(struct report *report, const char *url)
 {
@@ -41,6 +53,7 @@ static void check_members(struct report *report, const char *url)
     report_ok("store", "%s%s", buf_str(&up.text),
               cJSON_GetArraySize(members) == 2 ? " (two members survive no failure; add a third)"
                                                : "");
+    report_leader(machine, url, members);
 }
 
 void status_check_store(struct report *report)
@@ -179,8 +192,9 @@ static void check_pod_paths(struct report *report)
 {
     cleanup_error struct error *err = NULL;
     cleanup_buf struct buf summary = {0};
-    report->pod_path_failed = !pod_paths_check(
-        report->machine, POD_PATH_API | POD_PATH_NODES | POD_PATH_DNS, PATIENCE_MS, &summary, &err);
+    report->pod_path_failed =
+        !pod_paths_check(report->machine, POD_PATH_API | POD_PATH_NODES | POD_PATH_DNS,
+                         patience_ms(PATIENCE_MS), &summary, &err);
     if (report->pod_path_failed)
         report_error(report, err, PROBLEM_NETWORK_TEST_FAILED);
     else

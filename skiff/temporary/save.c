@@ -8,7 +8,7 @@
 #include "skiff/cluster/store_data.h"
 #include "skiff/cluster/store_socket.h"
 
-enum { STORE_TIMEOUT_MS = 240000 };
+enum { STORE_TIMEOUT_MS = 240000 }; /* for a local copy that takes under a second */
 
 /* The history would make the file larger, and holds the Secrets that were deleted. The apiserver's
  * record of its own address goes too. */

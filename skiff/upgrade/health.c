@@ -8,6 +8,7 @@
 #include "common/http/http_client.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
+#include "skiff/base/patience.h"
 #include "skiff/cluster/api.h"
 #include "skiff/node/cni_plugins.h"
 #include "skiff/node/services.h"
@@ -15,6 +16,7 @@
 #include "skiff/pki/kubeconfig.h"
 #include "skiff/upgrade/component_access.h"
 
+/* One exit may be a lost leader election. A program that is broken keeps exiting. */
 enum { PROBE_TIMEOUT_MS = 5000, EXITS_MAX = 3, PAUSE_MS = 250, POD_ATTEMPTS = 3 };
 
 static bool probe_api(const struct machine *machine, struct error **err)
@@ -45,7 +47,8 @@ static bool probe_url(const struct machine *machine, const char *name, const cha
         return true;
     struct http_client *http = http_client_new(NULL, 0, 0);
     cleanup_http_response struct http_response response = {0};
-    struct http_request request = {.method = "GET", .url = url, .timeout_ms = PROBE_TIMEOUT_MS};
+    struct http_request request = {
+        .method = "GET", .url = url, .timeout_ms = patience_ms(PROBE_TIMEOUT_MS)};
     bool ok = http_exchange(http, &request, &response, NULL) && response.status == 200;
     http_client_free(http);
     cleanup_free char *log = services_log_hint(machine, name);
