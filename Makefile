@@ -2,6 +2,7 @@
 #   make up / down      start / remove a cluster of five hosts on this machine
 #   make package        three Debian packages in build/ (ARCH=arm64 cross-compiles); make archive: a tar archive for other distributions
 #   make node-image     the image skiff.invalid/node for kind and Docker (ARCH=arm64 cross-compiles); make test-kind tests it at length
+#   make demo-image     the demo's image as build/images/demo.tar
 #   make envtest        build/envtest for controller-runtime's KUBEBUILDER_ASSETS, and an archive of it
 #   make release        all of these for amd64 and arm64 in build/release, with checksums and an SBOM; make test-release builds it twice
 #   make install        the packages' files without a package manager (DESTDIR=... PREFIX=/usr)
@@ -24,7 +25,7 @@
 SHELL := /bin/bash
 
 # These goals enter the Debian root by themselves, or do not need it.
-OUTSIDE_GOALS := up down package archive node-image envtest release test test-all clean uninstall
+OUTSIDE_GOALS := up down package archive node-image demo-image envtest release test test-all clean uninstall
 ifneq ($(filter-out $(OUTSIDE_GOALS),$(or $(MAKECMDGOALS),all)),)
 NEEDS_DEBIAN_ROOT := $(or $(shell DEBIAN_ROOT='$(DEBIAN_ROOT)' deploy/debian-root/run --is-needed),$(error Nothing was built))
 endif
@@ -225,7 +226,7 @@ CHAOS_SECONDS ?= 1800
 chaos:
 	@tests/chaos/run $(CHAOS_SECONDS) $(SEED)
 
-.PHONY: up down package archive node-image envtest release install uninstall test test-all test-release test-kind test-vm test-debian test-upgrade bench conformance clean format
+.PHONY: up down package archive node-image demo-image envtest release install uninstall test test-all test-release test-kind test-vm test-debian test-upgrade bench conformance clean format
 up:
 	@deploy/up
 down:
@@ -238,6 +239,8 @@ archive:
 	@deploy/package/archive
 node-image:
 	@deploy/node-image/build
+demo-image:
+	@deploy/package/prepare demo
 envtest:
 	@deploy/package/envtest
 release:
@@ -255,7 +258,7 @@ test-all:
 test-debian:
 	@deploy/install tests/packages.txt && tests/debian/run
 test-kind:
-	@tests/integration/install/kind.sh tutorial objects settings fields versions docker compose cni restart prepared prepared-docker set-ups
+	@tests/integration/install/kind.sh tutorial objects settings fields versions docker compose three-nodes three-restarts three-interrupted cni restart prepared prepared-docker set-ups
 	@KIND=sid tests/integration/install/kind.sh tutorial objects settings fields versions cni prepared && tests/kind/apt && tests/kind/dockerfile
 test-release:
 	@tests/release/run

@@ -3,8 +3,8 @@
 # shellcheck source=dpkg.sh
 . "$DEPLOY/node-image/dpkg.sh"
 
-# Debian's essential packages, what kind's own image has, and the programs of its etcd pod.
-BASE_PACKAGES=('?essential' adduser apt conntrack containernetworking-plugins curl e2fsprogs etcd-client ethtool iproute2 iptables jq login mawk
+# Debian's essential packages, what kind's own image has, the programs of its etcd pod, and a load balancer.
+BASE_PACKAGES=('?essential' adduser apt conntrack containernetworking-plugins curl e2fsprogs etcd-client ethtool haproxy iproute2 iptables jq login mawk
     mount netbase nfs-common open-iscsi openssl pigz procps runc systemd)
 # User namespaces need the crun of Debian 13, and no stable release has containerd 2 yet. That program needs nothing but the C library.
 BASE_RELEASE=trixie
@@ -73,7 +73,7 @@ configure_base() {
 trim_base() {
     find usr/lib/systemd/system -path '*.wants/*' ! -name 'systemd-journald*' ! -name 'dbus.*' -delete
     rm -rf usr/lib/systemd/system-generators usr/lib/systemd/system/containerd.service usr/lib/cni usr/lib/*/gconv \
-        usr/bin/{containerd-stress,etcdutl} usr/lib/{containerd,udev/hwdb.d} etc/containerd/config.toml \
+        usr/bin/{containerd-stress,etcdutl,halog} usr/lib/{containerd,udev/hwdb.d} etc/containerd/config.toml \
         usr/share/{bash-completion,info,lintian,locale,man,zsh,zoneinfo/right}
     # Packages bring these beside the libraries that are used.
     rm -f usr/lib/*/{libgrpc.so.*,libprotobuf.so.*,libprotoc.so.*,libgrpc_plugin_support.so.*,*.a} usr/lib/systemd/systemd-networkd*

@@ -70,6 +70,7 @@ other_pages=(docs/first-application.md docs/sandbox.md
     docs/remote-sites.md          # tests/integration/network/nat.sh and offline-restart.sh
     docs/maintenance.md           # tests/chaos/machines/maintenance.sh
     docs/kind.md                  # tests/integration/install/kind.sh
+    docs/three-nodes.md           # tests/kind/three.sh and tests/chaos/machines/three-nodes.sh
     docs/kind-reference.md        # tests/integration/install/kind.sh
     docs/podman.md                # tests/vm/rootless.sh
     docs/crictl.md                # tests/e2e/crictl.sh

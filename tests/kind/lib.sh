@@ -21,7 +21,8 @@ stop_engine() { kill "$(</run/docker.pid)" && eventually 60 test ! -e /run/docke
 # The engine sees neither the sockets nor the settings of this computer's own, and what it creates in /opt and /lib/modules ends with it.
 isolate_engine() {
     local path
-    mkdir -p "$WORK/bin"
+    mkdir -p "$WORK/bin" "$DOCKER_CONFIG"
+    ln -s "$PWD/build/kind/${KIND:-trixie}/usr/libexec/docker/cli-plugins" "$DOCKER_CONFIG/"
     ln -s "$PWD/tests/kind/docker" "$WORK/bin/"
     mount -t tmpfs -o mode=755 tmpfs /run || return
     for path in /etc /opt /usr/lib; do

@@ -125,13 +125,8 @@ step_docker() {
     docker rm --force skiff >/dev/null
 }
 
-# Compose speaks to the engine itself, so the options of the wrapper go into a file.
 step_compose() {
-    local compose=("build/kind/${KIND:-trixie}/usr/libexec/docker/cli-plugins/docker-compose" -p three -f deploy/node-image/compose.yaml -f "$WORK/override.yaml")
-    . deploy/docker/privileges.sh
-    privilege_options | jq -Rn '[inputs] | def all($option): map(select(startswith($option)) | ltrimstr($option));
-        {privileged: (. == ["--privileged"]), cap_add: all("--cap-add="), security_opt: all("--security-opt="), device_cgroup_rules: all("--device-cgroup-rule=")} |
-        {services: {"control-plane": ., "worker-1": ., "worker-2": .}}' >"$WORK/override.yaml"
+    local compose=(docker compose --project-name three --file deploy/node-image/compose.yaml)
     check "docker compose up" "${compose[@]}" up --detach && check "gives a kubeconfig" save_kubeconfig three-control-plane-1 || return
     comes_to "and three machines" '^3$' ready_nodes
     comes_to "whose ingress controller is published" 404 fetch --include http://127.0.0.1:8080/

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # tests/integration/install/kind.sh [STEP...]: the node image under unmodified kind and Docker. `make test-kind` runs all steps, with two releases of kind.
-#   STEP       of: tutorial objects settings fields versions docker cni compose restart prepared prepared-docker set-ups; by default the first
+#   STEP       of: tutorial three-nodes objects settings fields versions docker cni compose restart prepared prepared-docker set-ups
+#              three-restarts three-interrupted three-slow; by default the first two
 #   ONLY=REGEX chooses among the set-ups in tests/kind/set-ups/table.txt
 #   KIND=sid   the kind of Debian unstable instead of Debian 13's; KIND=0.23.0 takes that release from conda-forge
 #   DEBUG=1    keeps a cluster that fails, and opens a shell at the end
@@ -19,9 +20,11 @@ shift
 . tests/kind/fields.sh
 . tests/kind/objects.sh
 . tests/kind/prepared.sh
+. tests/kind/three.sh
 . tests/kind/versions.sh
 check "a Docker engine loads the node image" prepare_engine || { finish; exit; }
-for step in "${@:-tutorial}"; do
+[ $# -gt 0 ] || set -- tutorial three-nodes
+for step; do
     echo "-- $step, with $(kind --version) (after $SECONDS s)"
     "step_$step" || break
 done
