@@ -14,6 +14,7 @@
 #include "skiff/agent/tasks.h"
 #include "skiff/base/network.h"
 #include "skiff/cluster/store.h"
+#include "skiff/cluster/store_data.h"
 #include "skiff/machine/address.h"
 
 enum {
@@ -33,6 +34,14 @@ struct watch {
     int beacon;
     struct duplicate_watch duplicates;
 };
+
+/* An interrupted join can only be finished if the store finds its majority again. */
+static bool load_machine(struct machine *machine, struct error **err)
+{
+    return agent_load_machine(machine, err) ||
+           (machine->settings && store_data_join_progress(machine) == STORE_JOIN_STARTED &&
+            duplicate_refuse(machine, NULL));
+}
 
 static void receive_message(const struct watch *watch)
 {
@@ -82,7 +91,7 @@ static bool adopt_under_lock(struct watch *watch, const char *address, struct er
     struct machine *machine = &watch->machine;
     cleanup_close int lock = await_lock(watch, err);
     cleanup_machine struct machine current = {0};
-    if (lock < 0 || !agent_load_machine(&current, err))
+    if (lock < 0 || !load_machine(&current, err))
         return false;
     if (strcmp(address, machine_address(&current)) != 0)
         log_info("The machine's address has changed", "from", machine_address(&current), "to",
@@ -142,7 +151,7 @@ static bool check(struct watch *watch)
     cleanup_buf struct buf problems = {0};
     struct error *err = NULL;
     machine_clear(&watch->machine);
-    if (!agent_load_machine(&watch->machine, NULL) ||
+    if (!load_machine(&watch->machine, NULL) ||
         !duplicate_check(&watch->duplicates, &watch->machine)) {
         machine_clear(&watch->machine);
         return false;
@@ -177,7 +186,7 @@ void address_watch_prepare_boot(void)
 {
     cleanup_close int lock = machine_try_lock(NULL);
     cleanup_machine struct machine machine = {0};
-    bool is_active = lock >= 0 && agent_load_machine(&machine, NULL);
+    bool is_active = lock >= 0 && load_machine(&machine, NULL);
     if (machine.settings && !duplicate_refuse(&machine, NULL))
         duplicate_stop_machine(&machine);
     if (!is_active || !duplicate_check_at_boot(&machine))

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include "common/base/address.h"
+#include "common/base/text.h"
 #include "common/http/http_client.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -158,22 +159,36 @@ static void record_members(struct machine *machine, const cJSON *members, const 
     json_set_str(machine->state, "store.initialClusterState", "existing");
 }
 
+/* A member's votes are lost with its disk, so a reinstalled machine joins as a new member. A member
+ * of another name at our address may only have moved. One that has never started has no name. */
+static bool is_former_self(const struct machine *machine, const cJSON *member, const char *own_url)
+{
+    const char *name = json_str_or(member, "name", "");
+    if (*name)
+        return same_text(name, machine_name(machine));
+    return json_has_str(json_get(member, "peerURLs"), own_url) ||
+           same_text(json_str(member, "ID"), json_str_or(machine->state, "store.addedMember", ""));
+}
+
 bool store_add_self(struct machine *machine, const char *url, struct error **err)
 {
     cleanup_free char *own_url = store_peer_url(machine_address(machine));
     cleanup_json cJSON *members = store_members(machine, url, err);
     if (!members)
         return false;
-    /* A member's votes are lost with its disk, so a reinstalled machine joins as a new member. */
-    const cJSON *former = store_find_member(members, machine_name(machine), own_url);
-    if (former && !store_remove_member(machine, url, former, err))
-        return false;
+    const cJSON *member;
+    cJSON_ArrayForEach (member, members)
+        if (is_former_self(machine, member, own_url) &&
+            !store_remove_member(machine, url, member, err))
+            return false;
     cleanup_json cJSON *request = cJSON_CreateObject();
     json_append_str(json_ensure_array(request, "peerURLs"), own_url);
     cleanup_json cJSON *answer = call(machine, url, "/v3/cluster/member/add", request, err);
-    if (answer)
-        record_members(machine, json_get(answer, "members"), own_url);
-    return answer != NULL;
+    if (!answer)
+        return false;
+    record_members(machine, json_get(answer, "members"), own_url);
+    json_set_str(machine->state, "store.addedMember", json_str(answer, "member.ID"));
+    return true;
 }
 
 static bool set_peer_url(const struct machine *machine, const char *url, const cJSON *member,

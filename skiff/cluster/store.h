@@ -17,8 +17,8 @@ const char *store_member_url(const cJSON *member); /* "" until it has started */
 const char *store_member_peer_url(const cJSON *member);
 bool store_remove_member(const struct machine *machine, const char *url, const cJSON *member,
                          struct error **err);
-/* Adds this machine as a member, in place of a former one of its name or address, and records the
- * flags that its store must start with. */
+/* Adds this machine as a member, in place of a former one of its name or of an interrupted join,
+ * and records the flags that its store must start with. */
 bool store_add_self(struct machine *machine, const char *url, struct error **err);
 /* Makes the member list name this machine's present address. */
 bool store_record_own_address(const struct machine *machine, struct error **err);

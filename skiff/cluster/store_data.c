@@ -52,6 +52,17 @@ uint64_t store_data_cluster_id(const struct machine *machine)
     return strtoull(json_str_or(identity, "clusterID", "0"), NULL, 16);
 }
 
+enum store_join store_data_join_progress(const struct machine *machine)
+{
+    if (!machine_runs_store(machine) || !json_str(machine->state, "server") ||
+        json_bool(machine->state, "complete", false) || json_bool(machine->state, "left", false))
+        return STORE_JOIN_NONE;
+    if (!json_str(machine->state, "store.initialCluster"))
+        return STORE_JOIN_NOT_ADDED;
+    return store_data_cluster_id(machine) || store_data_exists(machine) ? STORE_JOIN_STARTED
+                                                                        : STORE_JOIN_ADDED;
+}
+
 static char *store_program(void)
 {
     return mem_printf("%s/etcd-lite", paths_programs());

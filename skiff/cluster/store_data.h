@@ -29,3 +29,8 @@ bool store_data_swap(const struct machine *machine, const char *kept, struct err
 /* Takes the data back from the store's user, so that any release can use it. The store must be
  * stopped. */
 void store_data_return_to_root(const struct machine *machine);
+
+/* How far an unfinished `skiff join` has got with this machine's member. Once that has started, the
+ * others may need its vote. */
+enum store_join { STORE_JOIN_NONE, STORE_JOIN_NOT_ADDED, STORE_JOIN_ADDED, STORE_JOIN_STARTED };
+enum store_join store_data_join_progress(const struct machine *machine);

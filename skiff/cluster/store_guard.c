@@ -38,6 +38,9 @@ bool store_guard_check_data(const struct machine *machine, struct error **err)
 
 bool store_guard_check(const struct machine *machine, struct error **err)
 {
+    /* Without a list of members, the store would found a cluster of its own. */
+    if (store_data_join_progress(machine) == STORE_JOIN_NOT_ADDED)
+        return problem_set(err, PROBLEM_JOIN_UNFINISHED, ARGV(" --control-plane"));
     return store_guard_check_data(machine, err) &&
            (!machine_runs_store(machine) || fence_check(machine, err));
 }
@@ -71,7 +74,8 @@ static bool check_no_successor(const struct machine *machine, struct error **err
 static bool prepare_repair(const struct machine *machine)
 {
     if (!store_disk_may_repair() || store_data_exists(machine) ||
-        json_get(machine->state, "replacing"))
+        json_get(machine->state, "replacing") ||
+        store_data_join_progress(machine) != STORE_JOIN_NONE)
         return false;
     if (strcmp(json_str_or(machine->state, "store.initialClusterState", ""), "existing") != 0)
         setenv("SKIFF_STORE_DAMAGE", "the data directory is empty", 1);

@@ -15,6 +15,7 @@
 #include "skiff/cluster/pod_paths.h"
 #include "skiff/cluster/reachability.h"
 #include "skiff/cluster/store.h"
+#include "skiff/cluster/store_data.h"
 #include "skiff/cluster/store_diagnosis.h"
 #include "skiff/cluster/worker_credentials.h"
 #include "skiff/commands/network_test.h"
@@ -92,8 +93,23 @@ static bool discard_refused_certificates(const struct machine *machine, struct e
             tree_remove(KUBELET_KUBECONFIG, NULL, err));
 }
 
+/* A member that has never started is added again, because the addresses may have changed. It would
+ * take itself for whichever member is listed at its own. */
+static bool forget_unstarted_member(struct machine *machine, struct error **err)
+{
+    if (store_data_join_progress(machine) != STORE_JOIN_ADDED)
+        return true;
+    if (!services_stop(machine, "etcd-lite", err))
+        return false;
+    if (store_data_join_progress(machine) == STORE_JOIN_ADDED) /* it may just have started */
+        json_remove(machine->state, "store.initialCluster");
+    return true;
+}
+
 static bool write_credentials(struct machine *machine, struct error **err)
 {
+    if (!forget_unstarted_member(machine, err))
+        return false;
     /* The key may have been rotated since the token was made. */
     if (machine_is_set_up() && file_exists(ENCRYPTION_FILE))
         cJSON_DeleteItemFromObjectCaseSensitive(json_get(join.keys, "files"), "encryption.yaml");

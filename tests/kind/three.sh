@@ -97,7 +97,7 @@ step_three-restarts() {
 # All nodes are killed during the first start, when the second has logged this step.
 step_three-interrupted() {
     local step order
-    for step in 'Join the store' 'Start the control plane'; do
+    for step in 'Install the services' 'Join the store' 'Start the control plane'; do
         compose_three up --detach
         check_output "the second node gets to \"$step\"" "^$step" up_to 60 "^$step" docker logs --follow skiff-2
         docker pause "${THREE[@]}" >/dev/null
