@@ -40,6 +40,7 @@ struct consensus_status consensus_status(const struct consensus *c)
         .applied = raft_last_applied(r),
         .committed_change = libraft_committed_change(r),
         .uncommitted_change = r->configuration_uncommitted_index,
+        .election_ms = c->election.timeout_ms,
         .n_servers = count_servers(c),
         .changing = r->configuration_uncommitted_index || r->transfer ||
                     (r->state == RAFT_LEADER && r->leader_state.promotee_id),
@@ -77,7 +78,7 @@ const char *consensus_error(const struct consensus *c)
 
 void consensus_tick(struct consensus *c)
 {
-    c->tick(&c->io);
+    election_tick(&c->io);
 }
 
 void consensus_maintain(struct consensus *c)
@@ -89,10 +90,5 @@ void consensus_maintain(struct consensus *c)
 
 void consensus_work(struct consensus *c)
 {
-    if (!c->had_leader && consensus_status(c).leader) { /* see FIRST_ELECTION_MS */
-        c->had_leader = true;
-        raft_set_heartbeat_timeout(&c->raft, c->o.heartbeat_ms);
-        libraft_set_election_timeout(&c->raft, c->o.election_ms);
-    }
     leader_announce_commit(c);
 }

@@ -74,6 +74,7 @@ struct consensus_status {
     const char *leader_address;
     uint64_t last_index, stored, committed, applied;
     uint64_t committed_change, uncommitted_change; /* indexes of configurations; 0 if none */
+    unsigned election_ms; /* the setting, or more while the members are slow */
     unsigned n_servers;
     bool changing; /* the configuration or the leader */
     bool storing_snapshot, disk_stalls;

@@ -16,6 +16,18 @@ struct snapshot_put {
     struct raft_snapshot *snapshot;
 };
 
+/* Its times are on `clock`, which is also libraft's. */
+struct election {
+    raft_time clock, backend_clock;
+    unsigned timeout_ms, wanted_ms; /* the latter applies from the next tick */
+    raft_time calm_since, contact_at;
+    raft_term contact_term;
+    bool leaderless; /* there is neither a leader nor an election to wait for */
+    bool voted;      /* in an election whose outcome is not known */
+    raft_id yielded_to;
+    raft_time yield_until;
+};
+
 struct consensus {
     struct consensus_options o;
     struct raft raft;
@@ -23,9 +35,10 @@ struct consensus {
     struct raft_io backend; /* the functions of `io` before they were wrapped */
     struct raft_fsm fsm;
     struct raft_guard guard;
+    struct election election;
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
-    bool open, closing, had_leader;
+    bool open, closing;
     bool votes_lost; /* no metadata file was usable */
 
     /* Set by the backend. */
@@ -77,6 +90,13 @@ int system_io_init(struct raft_io *io, struct raft_uv_transport *adapter, uv_loo
 /* append.c */
 void append_wrap_io(struct consensus *c);
 void append_check_stall(struct consensus *c);
+
+/* election.c */
+void election_wrap_io(struct consensus *c);
+void election_tick(struct raft_io *io); /* runs libraft's tick */
+void election_note_sent(struct consensus *c, const struct raft_message *m);
+/* Gets every incoming message. One that it refuses owns no memory, and is to be ignored. */
+bool election_admit_message(struct consensus *c, const struct raft_message *m);
 
 /* leader.c */
 void leader_announce_commit(struct consensus *c);

@@ -131,13 +131,15 @@ void libraft_set_limits(struct raft *r)
     (void)r; /* it has none */
 }
 
-/* libraft's own call keeps a follower's drawn timeout. */
+/* libraft's own call keeps the drawn timeout. */
 void libraft_set_election_timeout(struct raft *r, unsigned ms)
 {
     raft_set_election_timeout(r, ms);
+    unsigned drawn = (unsigned)r->io->random(r->io, (int)ms, 2 * (int)ms);
     if (r->state == RAFT_FOLLOWER)
-        r->follower_state.randomized_election_timeout =
-            (unsigned)r->io->random(r->io, (int)ms, 2 * (int)ms);
+        r->follower_state.randomized_election_timeout = drawn;
+    else if (r->state == RAFT_CANDIDATE)
+        r->candidate_state.randomized_election_timeout = drawn;
 }
 
 void libraft_close(struct raft *r, raft_close_cb closed)

@@ -107,6 +107,8 @@ void snapshots_filter_message(struct raft_io *io, struct raft_message *m)
 {
     struct consensus *c = consensus_of(io);
     const struct raft_install_snapshot *offered = &m->install_snapshot;
+    if (!election_admit_message(c, m))
+        return;
     if (m->type != RAFT_INSTALL_SNAPSHOT || offered->term < c->raft.current_term ||
         offered->last_index <= libraft_snapshot_index(&c->raft)) {
         c->receive(io, m);

@@ -8,12 +8,9 @@
 #include "etcd-lite/base/metrics.h"
 #include "etcd-lite/raft/consensus_internal.h"
 
-/* Until the first leader is known, elections are tried quickly. Pre-votes keep a returning member
- * from disturbing a leader that it has not heard from yet. */
-#define FIRST_ELECTION_MS 60
-#define CATCH_UP_MS       2000 /* a member that is to vote lacks little by then, or is gone */
-#define INSTALL_MS        3000
-#define SLOW_TICK_MS      5000 /* enough for a member without peers, which has no timeouts */
+#define CATCH_UP_MS  2000 /* a member that is to vote lacks little by then, or is gone */
+#define INSTALL_MS   3000
+#define SLOW_TICK_MS 5000 /* enough for a member without peers, which has no timeouts */
 
 struct raft_guard *raft_guard_of(struct raft_io *io)
 {
@@ -43,6 +40,7 @@ static int count_send(struct raft_io *io, struct raft_io_send *req, const struct
     struct consensus *c = consensus_of(io);
     if (c->closing) /* 0.22 still sends a snapshot that it was loading */
         return RAFT_CANCELED;
+    election_note_sent(c, m);
     if (c->o.is_connected(c->o.data, m->server_id))
         store_metric_record_peer(STORE_PEER_SENT_BYTES, m->server_id, (double)raft_message_size(m));
     else
@@ -58,7 +56,7 @@ static int capture_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tic
     struct consensus *c = consensus_of(io);
     c->tick = tick;
     c->receive = receive;
-    return c->backend.start(io, SLOW_TICK_MS, tick, receive);
+    return c->backend.start(io, SLOW_TICK_MS, election_tick, receive);
 }
 
 static int store_term(struct raft_io *io, raft_term term, raft_id vote)
@@ -107,6 +105,7 @@ static bool init_libraft(struct consensus *c, struct error **err)
     c->io.send = count_send;
     c->io.start = capture_start;
     append_wrap_io(c);
+    election_wrap_io(c);
     snapshots_wrap_io(c);
     raft_guard_init(&c->guard, &c->raft, &c->io);
     int rc = raft_init(&c->raft, &c->io, &c->fsm, c->o.id, c->o.address);
@@ -119,8 +118,8 @@ static bool init_libraft(struct consensus *c, struct error **err)
     c->open = true;
     libraft_set_limits(&c->raft);
     raft_set_pre_vote(&c->raft, true);
-    raft_set_heartbeat_timeout(&c->raft, CONSENSUS_TICK_MS);
-    raft_set_election_timeout(&c->raft, FIRST_ELECTION_MS);
+    raft_set_heartbeat_timeout(&c->raft, c->o.heartbeat_ms);
+    raft_set_election_timeout(&c->raft, c->o.election_ms);
     raft_set_snapshot_threshold(&c->raft, SNAPSHOT_NEVER);
     raft_set_install_snapshot_timeout(&c->raft, INSTALL_MS);
     raft_set_max_catch_up_round_duration(&c->raft, CATCH_UP_MS);

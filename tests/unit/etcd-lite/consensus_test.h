@@ -7,12 +7,13 @@
 #include "common/base/mem.h"
 #include "etcd-lite/raft/consensus.h"
 
-enum { VOTERS = 3, MEMBERS = 4, STEP_MS = 5 };
+enum { VOTERS = 3, MEMBERS = 4, STEP_MS = 5, TIMEOUT_MS = 1000 };
 static const char *const addresses[] = {"", "one", "two", "three", "four"};
 
 struct item { /* a message or a disk record */
     struct item *next;
     uint64_t from;
+    int64_t due_ms;
     size_t len;
     char bytes[];
 };
@@ -31,7 +32,7 @@ struct member {
 
 static struct world {
     struct member members[MEMBERS]; /* the last one is no initial voter */
-    int64_t now_ms;
+    int64_t now_ms, delay_ms;       /* the delay is that of each message */
     unsigned seed;
     unsigned long trace; /* a checksum of all messages and their times */
 } world;
@@ -42,6 +43,7 @@ static void push(struct item **queue, uint64_t from, const void *bytes, size_t l
         queue = &(*queue)->next;
     *queue = mem_alloc(sizeof(**queue) + len);
     (*queue)->from = from;
+    (*queue)->due_ms = world.now_ms + world.delay_ms;
     (*queue)->len = len;
     memcpy((*queue)->bytes, bytes, len);
 }
@@ -164,7 +166,7 @@ static void start(struct member *m)
     struct consensus_options options = {.id = m->id,
                                         .address = addresses[m->id],
                                         .heartbeat_ms = 100,
-                                        .election_ms = 1000,
+                                        .election_ms = TIMEOUT_MS,
                                         .fresh = m->id <= VOTERS,
                                         .joining = m->id > VOTERS,
                                         .data = m,
@@ -215,7 +217,7 @@ static void cut_power(struct member *m)
 
 static void step_member(struct member *m)
 {
-    while (m->inbox && draw(m) % 8) {
+    while (m->inbox && m->inbox->due_ms <= world.now_ms && draw(m) % 8) {
         cleanup_free struct item *in = pop(&m->inbox);
         consensus_deliver(m->raft, in->from, addresses[in->from], in->bytes, in->len);
     }

@@ -5,9 +5,9 @@
 
 enum { SEEDS = 8, ELECTION_MS = 20000, REPLICATION_MS = 1000 };
 
-static struct member *await_leader(void)
+static struct member *leader_after(int ms)
 {
-    run_ms(ELECTION_MS);
+    run_ms(ms);
     struct member *leader = NULL;
     for (struct member *m = world.members; m < world.members + MEMBERS; m++)
         if (m->raft && consensus_status(m->raft).state == CONSENSUS_LEADER) {
@@ -16,6 +16,11 @@ static struct member *await_leader(void)
         }
     ck_assert_ptr_nonnull(leader);
     return leader;
+}
+
+static struct member *await_leader(void)
+{
+    return leader_after(ELECTION_MS);
 }
 
 static struct member *next_voter(const struct member *m)
@@ -160,6 +165,49 @@ START_TEST(a_failed_write_is_reported_and_not_counted)
 }
 END_TEST
 
+START_TEST(the_first_election_takes_two_round_trips)
+{
+    for (int delay_ms = 0; delay_ms < TIMEOUT_MS / 2; delay_ms += 100) {
+        begin_world(_i);
+        world.delay_ms = delay_ms;
+        const struct member *leader = leader_after(150 + 4 * delay_ms);
+        ck_assert_ptr_eq(await_leader(), leader);
+        ck_assert_uint_eq(consensus_status(leader->raft).term, 2);
+        end_world();
+    }
+}
+END_TEST
+
+START_TEST(the_timeout_backs_off_and_returns)
+{
+    begin_world(_i);
+    world.delay_ms = 3 * (int64_t)TIMEOUT_MS;
+    const struct member *leader = leader_after(150 * TIMEOUT_MS);
+    propose(leader, 1, 1);
+    ck_assert_ptr_eq(await_leader(), leader);
+    assert_all_applied(1);
+    world.delay_ms = 0;
+    run_ms(60000);
+    for (unsigned i = 0; i < VOTERS; i++)
+        ck_assert_uint_eq(consensus_status(world.members[i].raft).election_ms, TIMEOUT_MS);
+    end_world();
+}
+END_TEST
+
+START_TEST(a_long_absence_does_not_slow_the_election)
+{
+    begin_world(_i);
+    struct member *survivor = await_leader(), *other = next_voter(survivor);
+    cut_power(other);
+    cut_power(next_voter(other));
+    propose(survivor, 1, 1); /* now only it can win */
+    run_ms(600 * TIMEOUT_MS);
+    start(other);
+    ck_assert_ptr_eq(leader_after(200), survivor);
+    end_world();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("consensus");
@@ -170,6 +218,9 @@ int main(void)
     tcase_add_loop_test(t, a_new_member_gets_a_snapshot_and_votes, 0, SEEDS);
     tcase_add_loop_test(t, a_leader_with_a_stalled_disk_hands_over, 0, SEEDS);
     tcase_add_loop_test(t, a_failed_write_is_reported_and_not_counted, 0, SEEDS);
+    tcase_add_loop_test(t, the_first_election_takes_two_round_trips, 0, SEEDS);
+    tcase_add_loop_test(t, the_timeout_backs_off_and_returns, 0, SEEDS);
+    tcase_add_loop_test(t, a_long_absence_does_not_slow_the_election, 0, SEEDS);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
