@@ -25,7 +25,7 @@ struct election {
     bool leaderless; /* there is neither a leader nor an election to wait for */
     bool voted;      /* in an election whose outcome is not known */
     raft_id yielded_to;
-    raft_time yield_until;
+    raft_time yielded_at;
 };
 
 struct consensus {

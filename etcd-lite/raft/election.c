@@ -9,6 +9,8 @@
 #include "etcd-lite/raft/consensus_internal.h"
 
 #define PRE_VOTE_MS    50
+#define YIELD_EXTRA_MS 1500  /* for a rival to write its term and vote to a disk of unknown speed  \
+                              */
 #define MAX_FACTOR     32    /* of the setting; it bounds how long a dead leader goes unnoticed */
 #define CALM_MS        10000 /* of prompt messages, after which a raised timeout is halved */
 #define MAX_STEP_MS    (4 * (raft_time)CONSENSUS_TICK_MS)
@@ -48,6 +50,7 @@ static int store_vote(struct raft_io *io, raft_id id)
     if (id) {
         c->election.voted = true;
         c->election.leaderless = false;
+        c->election.yielded_at = c->election.yielded_to = 0;
     }
     return rc;
 }
@@ -81,7 +84,7 @@ static void note_contact(struct consensus *c, raft_term term)
     e->contact_at = now;
     e->contact_term = term;
     e->leaderless = e->voted = false;
-    e->yield_until = e->yielded_to = 0;
+    e->yielded_at = e->yielded_to = 0;
 }
 
 static bool is_pre_vote_grant(const struct raft_message *m)
@@ -97,20 +100,25 @@ static bool is_in_pre_vote(const struct raft *r)
 
 static bool is_yielding(struct consensus *c)
 {
-    return running_time(&c->io) < c->election.yield_until;
+    const struct election *e = &c->election;
+    return running_time(&c->io) - e->yielded_at < e->timeout_ms + YIELD_EXTRA_MS;
 }
 
 /* Members that ask within one network delay of each other would all win their pre-votes, and then
- * split the vote. So one that grants a pre-vote yields for a timeout; if both are asking, the
- * higher ID does. It never yields to the same member again, because that may be unable to win. */
+ * split the vote. So one that grants a pre-vote yields; if both are asking, the higher ID does.
+ * A rival that still asks after a timeout may be unable to win, and is not waited for again. */
 void election_note_sent(struct consensus *c, const struct raft_message *m)
 {
     struct election *e = &c->election;
-    if (!is_pre_vote_grant(m) || is_yielding(c) || m->server_id <= e->yielded_to)
+    raft_id rival = m->server_id;
+    if (!is_pre_vote_grant(m) || m->request_vote_result.term <= c->raft.current_term)
         return;
-    if (c->raft.state == RAFT_FOLLOWER || (is_in_pre_vote(&c->raft) && m->server_id < c->o.id)) {
-        e->yielded_to = m->server_id;
-        e->yield_until = e->clock + e->timeout_ms;
+    if (is_yielding(c)) {
+        if (rival == e->yielded_to && e->clock - e->yielded_at >= e->timeout_ms)
+            e->yielded_at = 0;
+    } else if (rival > e->yielded_to && (!is_in_pre_vote(&c->raft) || rival < c->o.id)) {
+        e->yielded_to = rival;
+        e->yielded_at = e->clock;
     }
 }
 
@@ -146,7 +154,9 @@ static void adjust_timer(struct consensus *c)
         r->candidate_state.disrupt_leader = false;
     }
     bool due = is_in_pre_vote(r) || (r->state == RAFT_FOLLOWER && c->election.leaderless);
-    if (due && waited >= PRE_VOTE_MS && !is_yielding(c))
+    if (due && is_yielding(c))
+        r->election_timer_start = now;
+    else if (due && waited >= PRE_VOTE_MS)
         r->election_timer_start = now - 2 * (raft_time)r->election_timeout;
 }
 
@@ -162,6 +172,5 @@ void election_tick(struct raft_io *io)
     if (lost_quorum || (e->voted && is_in_pre_vote(&c->raft))) {
         double_timeout(c);
         e->voted = false;
-        e->yielded_to = 0;
     }
 }
