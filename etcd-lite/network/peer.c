@@ -32,7 +32,7 @@ struct remote {
     char **urls;
     size_t next_url;
     struct connection *connection;
-    bool connecting, dropped;
+    bool connecting, dropped, was_connected;
     uv_timer_t timer;
     unsigned delay;
 };
@@ -178,6 +178,9 @@ static void on_connected(void *userdata, uv_stream_t *stream)
         transport_close_stream(stream);
         return;
     }
+    if (!stream && r->was_connected)
+        r->p->o.on_gone(r->p->o.userdata, r->id);
+    r->was_connected = stream != NULL;
     if (!stream) {
         r->next_url++;
         connect_later(r);

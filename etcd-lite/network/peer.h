@@ -35,6 +35,7 @@ struct peers_options {
                      const uint8_t *payload, size_t len);
     void (*on_up)(void *userdata, uint64_t peer);   /* requests can be sent */
     void (*on_down)(void *userdata, uint64_t peer); /* answers to what was sent won't come */
+    void (*on_gone)(void *userdata, uint64_t peer); /* and the first reconnect has failed */
     void *userdata;
 };
 struct peers *peers_new(const struct peers_options *o);

@@ -66,6 +66,9 @@ void consensus_free(struct consensus *c);
 void consensus_tick(struct consensus *c);     /* that often, unless it leads without peers */
 void consensus_maintain(struct consensus *c); /* a few times a second */
 void consensus_work(struct consensus *c);     /* after each turn of the event loop */
+/* The member's process seems to have exited. If it was the leader, a pre-vote begins early. A
+ * mistake does no harm, because members that still hear the leader refuse it. */
+void consensus_note_gone(struct consensus *c, uint64_t id);
 
 /* --- state; all zero before the start and once it has closed --- */
 struct consensus_status {

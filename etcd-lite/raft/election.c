@@ -8,8 +8,9 @@
 #include "common/base/log.h"
 #include "etcd-lite/raft/consensus_internal.h"
 
-#define PRE_VOTE_MS    50
-#define YIELD_EXTRA_MS 1500  /* for a rival to write its term and vote to a disk of unknown speed  \
+#define PRE_VOTE_MS 50
+#define YIELD_EXTRA_MS                                                                             \
+    1500                     /* for a rival to write its term and vote to a disk of unknown speed  \
                               */
 #define MAX_FACTOR     32    /* of the setting; it bounds how long a dead leader goes unnoticed */
 #define CALM_MS        10000 /* of prompt messages, after which a raised timeout is halved */
@@ -131,6 +132,13 @@ bool election_admit_message(struct consensus *c, const struct raft_message *m)
     else if (m->type == RAFT_REQUEST_VOTE && !m->request_vote.pre_vote)
         c->election.leaderless = false; /* let that election finish */
     return !(is_pre_vote_grant(m) && is_yielding(c));
+}
+
+void consensus_note_gone(struct consensus *c, uint64_t id)
+{
+    /* libraft still names the former leader while its successor is being elected. */
+    if (consensus_status(c).leader == id && c->election.contact_term == c->raft.current_term)
+        c->election.leaderless = true;
 }
 
 static void apply_timeout(struct consensus *c)

@@ -312,6 +312,11 @@ static void on_down(void *userdata, uint64_t peer)
     corruption_peer_down(s->corruption, peer);
 }
 
+static void on_gone(void *server, uint64_t peer)
+{
+    consensus_note_gone(((struct server *)server)->raft, peer);
+}
+
 /* --- start and stop --- */
 /* Returns false, unless the process is restarted for a repair. */
 static bool fail_as_damaged(const char *why, struct error **err)
@@ -418,8 +423,8 @@ bool node_init(struct server *s, struct error **err)
     s->transport = transport_new(&to, err);
     if (!s->transport)
         return false;
-    s->peers =
-        peers_new(&(struct peers_options){&s->loop, s->transport, on_frame, on_up, on_down, s});
+    s->peers = peers_new(
+        &(struct peers_options){&s->loop, s->transport, on_frame, on_up, on_down, on_gone, s});
     cleanup_free char *snapshots = mem_printf("%s/member/snap", s->o.data_dir);
     if (!data_dir_mkdir(snapshots, err))
         return false;

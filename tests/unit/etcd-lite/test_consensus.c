@@ -208,6 +208,24 @@ START_TEST(a_long_absence_does_not_slow_the_election)
 }
 END_TEST
 
+START_TEST(a_leader_that_is_gone_is_replaced_before_the_timeout)
+{
+    begin_world(_i);
+    struct member *old = await_leader();
+    uint64_t term = consensus_status(old->raft).term;
+    for (int i = 0; i < 20; i++) { /* one member is mistaken */
+        consensus_note_gone(next_voter(old)->raft, old->id);
+        ck_assert_ptr_eq(leader_after(130), old);
+    }
+    cut_power(old);
+    run_ms(30);
+    consensus_note_gone(next_voter(old)->raft, old->id);
+    consensus_note_gone(next_voter(next_voter(old))->raft, old->id);
+    ck_assert_uint_eq(consensus_status(leader_after(TIMEOUT_MS / 4)->raft).term, term + 1);
+    end_world();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("consensus");
@@ -221,6 +239,7 @@ int main(void)
     tcase_add_loop_test(t, the_first_election_takes_two_round_trips, 0, SEEDS);
     tcase_add_loop_test(t, the_timeout_backs_off_and_returns, 0, SEEDS);
     tcase_add_loop_test(t, a_long_absence_does_not_slow_the_election, 0, SEEDS);
+    tcase_add_loop_test(t, a_leader_that_is_gone_is_replaced_before_the_timeout, 0, SEEDS);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
