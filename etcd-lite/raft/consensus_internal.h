@@ -62,6 +62,7 @@ struct consensus {
     raft_index announced[TRACKED_SERVERS]; /* the commit index that each server was sent */
     uint64_t announced_for[3];             /* the term and the configuration indexes */
     struct raft_change change;
+    unsigned failed_changes;       /* in a row */
     struct raft_transfer transfer; /* libraft 0.15 may still use it after its callback */
     void (*transferred)(void *data);
     void *transfer_data;
@@ -100,6 +101,8 @@ bool election_admit_message(struct consensus *c, const struct raft_message *m);
 
 /* leader.c */
 void leader_announce_commit(struct consensus *c);
+void leader_note_result(struct consensus *c,
+                        const struct raft_message *m); /* before libraft does */
 void leader_leave_stalled_disk(struct consensus *c);
 
 /* snapshots.c */

@@ -3,9 +3,14 @@
  * committed, and libraft would tell it only with the next entries or heartbeat, up to 100 ms later.
  * So it gets an extra heartbeat as soon as the commit index advances. */
 #include <string.h>
+#include "common/base/backoff.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "etcd-lite/raft/consensus_internal.h"
+
+/* For a new voter to catch up. It doubles after each failure, but other changes wait meanwhile. */
+#define CATCH_UP_MS     2000
+#define CATCH_UP_MAX_MS 32000
 
 uint64_t consensus_match_index(const struct consensus *c, uint64_t id)
 {
@@ -94,9 +99,21 @@ enum consensus_result consensus_propose(struct consensus *c, const void *entry, 
     return CONSENSUS_OK;
 }
 
+/* libraft promotes a member only after a round of replication that is shorter than the election
+ * timeout. Under steady writes a slow member never has one, so any completed round is to count. */
+void leader_note_result(struct consensus *c, const struct raft_message *m)
+{
+    struct raft *r = &c->raft;
+    const struct raft_append_entries_result *result = &m->append_entries_result;
+    if (r->state == RAFT_LEADER && m->server_id == r->leader_state.promotee_id &&
+        !result->rejected && result->last_log_index >= r->leader_state.round_index)
+        r->leader_state.round_start = c->io.time(&c->io);
+}
+
 static void on_changed(struct raft_change *request, int status)
 {
     struct consensus *c = request->data;
+    c->failed_changes = status == RAFT_NOCONNECTION ? c->failed_changes + 1 : 0;
     c->o.role_set(c->o.data, status ? raft_strerror(status) : NULL);
 }
 
@@ -108,6 +125,8 @@ bool consensus_set_role(struct consensus *c, uint64_t id, enum consensus_role ro
         return raft_remove(&c->raft, &c->change, id, on_changed) == 0;
     if (role == CONSENSUS_SPARE)
         return raft_add(&c->raft, &c->change, id, address, on_changed) == 0;
+    raft_set_max_catch_up_round_duration(
+        &c->raft, (unsigned)backoff_delay(CATCH_UP_MS, CATCH_UP_MAX_MS, c->failed_changes));
     int assigned = role == CONSENSUS_VOTER ? RAFT_VOTER : RAFT_STANDBY;
     return raft_assign(&c->raft, &c->change, id, assigned, on_changed) == 0;
 }

@@ -109,6 +109,8 @@ void snapshots_filter_message(struct raft_io *io, struct raft_message *m)
     const struct raft_install_snapshot *offered = &m->install_snapshot;
     if (!election_admit_message(c, m))
         return;
+    if (m->type == RAFT_APPEND_ENTRIES_RESULT)
+        leader_note_result(c, m);
     if (m->type != RAFT_INSTALL_SNAPSHOT || offered->term < c->raft.current_term ||
         offered->last_index <= libraft_snapshot_index(&c->raft)) {
         c->receive(io, m);

@@ -8,8 +8,7 @@
 #include "etcd-lite/base/metrics.h"
 #include "etcd-lite/raft/consensus_internal.h"
 
-#define CATCH_UP_MS  2000 /* a member that is to vote lacks little by then, or is gone */
-#define INSTALL_MS   3000
+#define INSTALL_MS   3000 /* until a snapshot is offered again, which does not disturb its fetch */
 #define SLOW_TICK_MS 5000 /* enough for a member without peers, which has no timeouts */
 
 struct raft_guard *raft_guard_of(struct raft_io *io)
@@ -122,7 +121,6 @@ static bool init_libraft(struct consensus *c, struct error **err)
     raft_set_election_timeout(&c->raft, c->o.election_ms);
     raft_set_snapshot_threshold(&c->raft, SNAPSHOT_NEVER);
     raft_set_install_snapshot_timeout(&c->raft, INSTALL_MS);
-    raft_set_max_catch_up_round_duration(&c->raft, CATCH_UP_MS);
     return true;
 }
 

@@ -226,6 +226,26 @@ START_TEST(a_leader_that_is_gone_is_replaced_before_the_timeout)
 }
 END_TEST
 
+START_TEST(a_slow_member_is_promoted_under_steady_writes)
+{
+    begin_world(_i);
+    struct member *leader = await_leader();
+    for (enum consensus_role role = CONSENSUS_SPARE; role < CONSENSUS_VOTER; role++) {
+        ck_assert(consensus_set_role(leader->raft, MEMBERS, role, addresses[MEMBERS]));
+        run_ms(REPLICATION_MS);
+    }
+    for (uint64_t number = 1; number < 60; number++) {
+        propose(leader, number, number);
+        if (world.delay_ms < 2 * (int64_t)TIMEOUT_MS) /* gradually, so that the leader stays */
+            world.delay_ms += 100;
+        else if (!consensus_status(leader->raft).changing && leader->roles_set < 3)
+            ck_assert(consensus_set_role(leader->raft, MEMBERS, CONSENSUS_VOTER, NULL));
+    }
+    ck_assert_uint_eq(consensus_voters(leader->raft), MEMBERS);
+    end_world();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("consensus");
@@ -240,6 +260,7 @@ int main(void)
     tcase_add_loop_test(t, the_timeout_backs_off_and_returns, 0, SEEDS);
     tcase_add_loop_test(t, a_long_absence_does_not_slow_the_election, 0, SEEDS);
     tcase_add_loop_test(t, a_leader_that_is_gone_is_replaced_before_the_timeout, 0, SEEDS);
+    tcase_add_loop_test(t, a_slow_member_is_promoted_under_steady_writes, 0, SEEDS);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
