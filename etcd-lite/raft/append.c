@@ -7,7 +7,7 @@
 #include "etcd-lite/base/metrics.h"
 #include "etcd-lite/raft/consensus_internal.h"
 
-#define LEADER_STALL_MS 2000 /* how long a leader waits for its disk before it hands over */
+#define LEADER_STALL_MS 2000 /* until a leader hands over; at least two election timeouts */
 #define STALL_MS        5000 /* how long a write may take without a warning */
 /* libraft refuses to append at once more than a segment holds (8 MB), yet a leader sends all that a
  * member lacks in one message. */
@@ -69,8 +69,9 @@ static void close_backend(struct raft_io *io, raft_io_close_cb cb)
 /* libraft 0.22 waits for a full disk instead of failing. */
 void append_check_stall(struct consensus *c)
 {
-    int64_t waited_ms = c->appends ? c->now_ms(&c->io) - c->appended_ms : 0;
-    if (waited_ms >= LEADER_STALL_MS && c->raft.state == RAFT_LEADER && !c->o.has_failed(c->o.data))
+    raft_time waited_ms = c->appends ? c->io.time(&c->io) - c->appended_ms : 0;
+    if (waited_ms >= LEADER_STALL_MS && waited_ms / 2 >= c->election.timeout_ms &&
+        c->raft.state == RAFT_LEADER && !c->o.has_failed(c->o.data))
         leader_leave_stalled_disk(c);
     if (c->disk_stalls || waited_ms < STALL_MS)
         return;
@@ -88,7 +89,7 @@ static void on_piece_written(struct raft_io_append *piece, int status)
     if (--append->left > 0)
         return;
     c->appends--;
-    c->appended_ms = c->now_ms(&c->io);
+    c->appended_ms = c->io.time(&c->io);
     if (c->disk_stalls)
         log_info("Appending to the log on disk works again");
     c->disk_stalls = false;
@@ -129,7 +130,7 @@ static int split_append(struct raft_io *io, struct raft_io_append *request,
     append->status = c->o.has_failed(c->o.data) ? RAFT_IOERR : 0;
     request->cb = cb;
     if (c->appends++ == 0)
-        c->appended_ms = c->now_ms(io);
+        c->appended_ms = io->time(io);
     for (unsigned i = 0, from = 0; i < count && append->status == 0; from = ends[i++]) {
         append->pieces[i].data = append;
         append->status = c->backend.append(io, &append->pieces[i], entries + from, ends[i] - from,

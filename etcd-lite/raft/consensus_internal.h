@@ -55,7 +55,7 @@ struct consensus {
     uint64_t last_append;
     raft_io_close_cb io_closed;
     unsigned appends; /* that the disk has not completed */
-    int64_t appended_ms;
+    raft_time appended_ms;
     bool disk_stalls;
 
     /* leader.c */

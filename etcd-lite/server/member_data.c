@@ -9,8 +9,7 @@
 #include "etcd-lite/kv/members.h"
 #include "etcd-lite/server/server_internal.h"
 
-#define ASK_CALLER_MS 2000
-#define ASK_AGAIN_MS  250
+#define ASK_AGAIN_MS 250 /* limits the rate; only one question is open at a time */
 
 uint64_t members_data_of(void *userdata, uint64_t id)
 {
@@ -102,7 +101,8 @@ static void ask_caller(uv_work_t *work)
 {
     struct caller_check *c = work->data;
     const struct server_options *o = &c->server->o;
-    struct join_request request = {&o->peer_tls,  CONNECTION_LEADER, ASK_CALLER_MS,
+    unsigned timeout_ms = (unsigned)(server_deadline_ms(c->server) - server_now_ms());
+    struct join_request request = {&o->peer_tls,  CONNECTION_LEADER, timeout_ms,
                                    o->cluster_id, o->member_id,      o->advertise_peer_url};
     c->leads = join_request(&request, (char *[]){c->url, NULL}, on_leader_answer, NULL, NULL);
 }

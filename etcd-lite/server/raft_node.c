@@ -232,6 +232,7 @@ void node_look(struct server *s)
     advance_commit_mark(s, &r);
     atomic_store(&s->seen_leader, leader);
     atomic_store(&s->seen_bytes, mvcc_bytes(s->state.kv));
+    atomic_store(&s->seen_election_ms, r.election_ms);
     atomic_store(&s->seen_term, r.term);
     atomic_store(&s->seen_index, r.last_index);
     atomic_store(&s->seen_committed, r.committed);

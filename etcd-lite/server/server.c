@@ -33,9 +33,14 @@ int64_t server_now_ms(void)
     return time_monotonic_ms();
 }
 
+static int64_t election_ms(const struct server *s)
+{
+    return (int64_t)atomic_load(&s->seen_election_ms);
+}
+
 int64_t server_deadline_ms(const struct server *s)
 {
-    return server_now_ms() + 5000 + 4 * (int64_t)s->o.election_ms;
+    return server_now_ms() + 5000 + 4 * election_ms(s);
 }
 
 /* --- queues --- */
@@ -431,7 +436,7 @@ static void watches_tick(struct server *s, int64_t now)
         return;
     if (s->leader)
         s->had_leader_ms = now;
-    else if (s->o.on_no_leader && now - s->had_leader_ms >= 3 * (int64_t)s->o.election_ms)
+    else if (s->o.on_no_leader && now - s->had_leader_ms >= 3 * election_ms(s))
         s->o.on_no_leader();
     bool renew =
         s->o.progress_interval_ms && now - s->progress_renewed_ms >= s->o.progress_interval_ms;
@@ -487,6 +492,7 @@ struct server *server_start(const struct server_options *o, struct error **err)
     s->o = *o;
     s->origin.member = o->member_id;
     s->progress_renewed_ms = s->had_leader_ms = server_now_ms();
+    atomic_store(&s->seen_election_ms, o->election_ms);
     atomic_store(&s->seen_quota, o->quota);
     if (o->watch_sink)
         s->watches = watch_hub_new(o->watch_sink);

@@ -38,7 +38,7 @@ struct server {
     pthread_cond_t initial_check_done; /* with inbox_lock */
     atomic_bool initial_check_over;
     atomic_uint_fast64_t seen_leader, seen_term, seen_index, seen_applied, seen_bytes;
-    atomic_uint_fast64_t seen_committed, seen_pending, seen_quota;
+    atomic_uint_fast64_t seen_committed, seen_pending, seen_quota, seen_election_ms;
 
     struct state state;
     struct watch_hub *watches;
