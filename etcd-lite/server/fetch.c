@@ -12,8 +12,8 @@
 #include "etcd-lite/server/server_internal.h"
 
 #define PIECE      ((size_t)1 << 20)
-#define ASK_AGAIN  1000  /* ms without an answer */
-#define GIVE_UP    10000 /* ms without progress */
+#define PING_MS    1000  /* reveals a connection that only the sender has closed */
+#define GIVE_UP_MS 10000 /* without progress, if the sender is no longer the leader */
 #define SERVING_MS 30000 /* a fetch may pause so long before files go */
 
 struct fetch {
@@ -23,6 +23,7 @@ struct fetch {
     bool stopped;
 
     bool active, ready;
+    bool asked; /* on the connection that is open now */
     uint64_t from;
     struct snapshot_list list; /* what libraft will be given */
     struct snapshot_list missing;
@@ -72,7 +73,7 @@ static void request_piece(struct fetch *f, int64_t now)
     memcpy(frame, &f->offset, 8);
     memcpy(frame + 8, file->name, n);
     f->asked_ms = now;
-    peers_send(f->server->peers, f->from, FRAME_FILE, frame, 8 + n);
+    f->asked = peers_send(f->server->peers, f->from, FRAME_FILE, frame, 8 + n);
 }
 
 static void next_file(struct fetch *f)
@@ -137,14 +138,27 @@ void fetch_deliver(struct fetch *f)
     consensus_accept_offer(f->server->raft, b.data, b.len);
 }
 
+void fetch_peer_down(struct fetch *f, uint64_t peer)
+{
+    if (peer == f->from)
+        f->asked = false;
+}
+
+/* A piece is requested once per connection. Copies would clog a slow link, and a late one could be
+ * taken for a piece of the next file. */
 void fetch_tick(struct fetch *f, int64_t now)
 {
     if (!f->active || f->ready || f->working)
         return;
-    if (now - f->progress_ms > GIVE_UP)
+    if (now - f->progress_ms > GIVE_UP_MS && f->from != f->server->leader) {
         abandon(f, "no progress");
-    else if (now - f->asked_ms > ASK_AGAIN)
+    } else if (!f->asked) {
         request_piece(f, now);
+    } else if (now - f->asked_ms > PING_MS) {
+        const uint64_t ping[2] = {0};
+        f->asked_ms = now;
+        peers_send(f->server->peers, f->from, FRAME_PING, ping, sizeof(ping));
+    }
 }
 
 /* --- pieces that come --- */

@@ -13,6 +13,7 @@ void fetch_offer(struct fetch *f, uint64_t from, const void *list, size_t len,
                  const struct snapshot_list *saved);
 /* Accepts the offer if all its files are here. */
 void fetch_deliver(struct fetch *f);
+void fetch_peer_down(struct fetch *f, uint64_t peer);
 void fetch_tick(struct fetch *f, int64_t now_ms);
 void fetch_on_frame(struct fetch *f, uint64_t from, uint64_t connection, uint8_t type,
                     const uint8_t *p, size_t len);

@@ -310,6 +310,7 @@ static void on_down(void *userdata, uint64_t peer)
     if (s->stopping)
         return;
     reads_peer_down(s, peer);
+    snapshots_peer_down(s->snapshots, peer);
     corruption_peer_down(s->corruption, peer);
 }
 

@@ -379,6 +379,11 @@ void snapshots_want_base(struct snapshots *sn)
     atomic_store(&sn->base_wanted, true);
 }
 
+void snapshots_peer_down(struct snapshots *sn, uint64_t peer)
+{
+    fetch_peer_down(sn->fetch, peer);
+}
+
 void snapshots_on_frame(struct snapshots *sn, uint64_t from, uint64_t connection, uint8_t type,
                         const uint8_t *p, size_t len)
 {

@@ -28,6 +28,7 @@ void snapshots_note_applied(struct snapshots *sn, size_t bytes);
 /* Does what can be done now. */
 void snapshots_work(struct snapshots *sn);
 void snapshots_tick(struct snapshots *sn, int64_t now_ms);
+void snapshots_peer_down(struct snapshots *sn, uint64_t peer);
 void snapshots_on_frame(struct snapshots *sn, uint64_t from, uint64_t connection, uint8_t type,
                         const uint8_t *p, size_t len);
 /* Writes a new base soon, whether it is needed or not. Any thread. */
