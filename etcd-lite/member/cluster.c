@@ -20,18 +20,21 @@
 #include "common/base/sort.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/program/component.h"
 #include "etcd-lite/base/no_fsync.h"
 #include "etcd-lite/disk/commit_mark.h"
 #include "etcd-lite/base/data_dir.h"
 #include "etcd-lite/kv/members.h"
 
 #define MAX_MEMBERS  9
-#define LOCK_WAIT_MS 10000
-/* Members that run answer at once; where none runs, a connection is refused at once. */
+#define LOCK_WAIT_MS 10000 /* then the service manager tries again */
+/* These two delay a start, so they are short. What they miss on a slow network is found when the
+ * members connect, by their cluster IDs and data IDs (member_data.c). */
 #define ASK_MS        500
-#define JOIN_MS       10000
+#define CALLERS_MS    150   /* a leader calls a member that it misses every 50 ms */
+#define JOIN_MS       10000 /* for members that answer to learn that this one was added */
+#define JOIN_ASK_MS   30000 /* the longest wait for one answer */
 #define JOIN_RETRY_MS 250
-#define CALLERS_MS    150 /* a leader calls a member that it misses every 50 ms */
 #define UNFINISHED    "restoring"
 
 char **cluster_split(const char *list)
@@ -235,9 +238,16 @@ static bool join(struct cluster *c, const struct cluster_options *o, struct erro
     cleanup_error struct error *e = NULL;
     /* On a slow machine or link, the TLS handshake alone takes longer than the first attempts wait. */
     unsigned timeout_ms = JOIN_RETRY_MS * 4;
-    for (int64_t end = time_monotonic_ms() + JOIN_MS; !found && asked && time_monotonic_ms() < end;) {
+    for (int64_t end = time_monotonic_ms() + JOIN_MS; !found && asked && !component_stopping();) {
+        int64_t began = time_monotonic_ms();
+        if (began >= end) {
+            if (j.answered)
+                break;
+            log_warn("Waiting for a member to answer at the peer URLs in --initial-cluster");
+            end = began + JOIN_MS;
+        }
         found = join_ask(&o->tls, urls.urls, timeout_ms, on_join, &j, &e);
-        timeout_ms = (unsigned)backoff_double(timeout_ms, JOIN_MS);
+        timeout_ms = (unsigned)backoff_double(timeout_ms, JOIN_ASK_MS);
         asked = !e;
         if (!found)
             join_listen(&o->tls, o->listen_peer_url, 0, JOIN_RETRY_MS, &urls);

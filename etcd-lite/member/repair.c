@@ -15,11 +15,13 @@
 #include "etcd-lite/disk/data_ids.h"
 #include "etcd-lite/base/data_dir.h"
 
-#define LISTEN_MS    250
+#define LISTEN_MS    250 /* for callers, between two questions */
 #define FIRST_ASK_MS 1000
-#define SEARCH_MS    5000 /* at least; ten election timeouts if that is longer */
-#define REPLACE_MS   30000
-#define ASIDE        "damaged"
+#define LAST_ASK_MS  16000 /* the wait for an answer doubles at least up to this */
+/* After these the member exits, so that the damage is reported. The next start continues. */
+#define SEARCH_MS  5000 /* at least; ten election timeouts if that is longer */
+#define REPLACE_MS 30000
+#define ASIDE      "damaged"
 
 #define RECOVERY_ADVICE                                                                            \
     "start this member again when a majority of the other members is healthy, and it is repaired " \
@@ -72,7 +74,7 @@ static bool ask_until(struct repair *r, enum connection_kind kind, int64_t durat
 {
     const struct cluster_options *o = r->options;
     int64_t end = time_monotonic_ms() + duration_ms;
-    r->request.timeout_ms = FIRST_ASK_MS;
+    bool needs_longer;
     do {
         int64_t began = time_monotonic_ms();
         r->request.kind = CONNECTION_MEMBERS;
@@ -81,11 +83,14 @@ static bool ask_until(struct repair *r, enum connection_kind kind, int64_t durat
         r->request.kind = kind;
         if (r->listed && join_request(&r->request, r->urls.urls, found, r, NULL))
             return true;
-        if (time_monotonic_ms() - began >= r->request.timeout_ms)
+        /* libuv's clock is coarser, so a timeout may seem to come a little early. */
+        bool timed_out = time_monotonic_ms() - began >= r->request.timeout_ms * 9 / 10;
+        needs_longer = timed_out && r->request.timeout_ms < LAST_ASK_MS;
+        if (timed_out)
             r->request.timeout_ms = (unsigned)backoff_double(r->request.timeout_ms, INT32_MAX);
         if (join_listen(&o->tls, o->listen_peer_url, r->request.cluster_id, LISTEN_MS, &r->urls))
             end += FIRST_ASK_MS;
-    } while (time_monotonic_ms() < end && !component_stopping());
+    } while ((needs_longer || time_monotonic_ms() < end) && !component_stopping());
     return false;
 }
 
@@ -179,6 +184,7 @@ bool repair_member(struct cluster *c, const struct cluster_options *o, const cha
     struct repair r = {.cluster = c,
                        .options = o,
                        .request = {.tls = &o->tls,
+                                   .timeout_ms = FIRST_ASK_MS,
                                    .cluster_id = c->id,
                                    .member_id = c->self,
                                    .advertise_url = o->advertise_peer_url}};

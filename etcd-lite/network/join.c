@@ -128,6 +128,7 @@ bool join_request(const struct join_request *r, char *const *urls, join_found *f
                                                             .tls = *r->tls,
                                                             .cluster_id = r->cluster_id,
                                                             .member_id = r->member_id,
+                                                            .handshake_ms = r->timeout_ms,
                                                             .advertise_url = r->advertise_url},
                                 err);
     if (!a.transport) {

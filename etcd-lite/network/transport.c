@@ -15,13 +15,15 @@
 #include <unistd.h>
 #include "common/base/buf.h"
 #include "common/base/accept.h"
+#include "common/base/backoff.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "etcd-lite/network/peer_locations.h"
 #include "etcd-lite/network/tls_pump.h"
 
 #define GREETING_MAGIC 0x31504b53u /* "SKP1" */
-#define HANDSHAKE_MS   5000
+#define HANDSHAKE_MS   5000 /* at least; see handshake_timeout() */
+#define HANDSHAKE_MAX  8    /* times as long, for members that keep missing it */
 #define MAX_PENDING    64 /* connections that have not said who they are */
 #define DISCOVERY_MS   2000 /* between two rounds of greetings to the discovery file's URLs */
 #define DISCOVERY_MAX  16
@@ -44,7 +46,7 @@ struct handshake {
     struct transport *t;
     bool incoming, finished, written;
     enum connection_kind kind;
-    uint64_t peer;
+    uint64_t peer, began_ms;
     struct url url;
     char url_text[URL_MAX];
     uv_getaddrinfo_t lookup;
@@ -74,6 +76,7 @@ struct transport {
     bool listening, stopped;
     struct handshake *handshakes;
     unsigned n_incoming, attempts;
+    unsigned late_handshakes; /* since the last prompt one */
     struct peer_locations locations;
     uint64_t next_discovery_ms;
 };
@@ -151,6 +154,8 @@ static void finish_handshake(struct handshake *h, bool ok)
     if (h->finished)
         return;
     h->finished = true;
+    if (ok && uv_now(h->t->o.loop) - h->began_ms < HANDSHAKE_MS / 2)
+        h->t->late_handshakes = 0;
     if (h->incoming)
         h->t->n_incoming--;
     uv_close((uv_handle_t *)&h->timer, on_timer_closed);
@@ -185,9 +190,17 @@ static void finish_handshake(struct handshake *h, bool ok)
     }
 }
 
+static unsigned handshake_timeout(const struct transport *t)
+{
+    int64_t first = t->o.handshake_ms > HANDSHAKE_MS ? t->o.handshake_ms : HANDSHAKE_MS;
+    return (unsigned)backoff_delay(first, HANDSHAKE_MAX * first, t->late_handshakes);
+}
+
 static void on_timeout(uv_timer_t *timer)
 {
-    finish_handshake(timer->data, false);
+    struct handshake *h = timer->data;
+    h->t->late_handshakes += h->stream != NULL; /* a host that is absent is not slow */
+    finish_handshake(h, false);
 }
 
 static struct handshake *new_handshake(struct transport *t, bool incoming)
@@ -204,8 +217,8 @@ static struct handshake *new_handshake(struct transport *t, bool incoming)
     uv_timer_init(t->o.loop, &h->timer);
     h->timer.data = h;
     h->busy = 1;
-    uv_timer_start(&h->timer, on_timeout,
-                   t->o.handshake_ms > HANDSHAKE_MS ? t->o.handshake_ms : HANDSHAKE_MS, 0);
+    h->began_ms = uv_now(t->o.loop);
+    uv_timer_start(&h->timer, on_timeout, handshake_timeout(t), 0);
     return h;
 }
 
@@ -364,7 +377,8 @@ static void on_tls_failed(const char *why)
 static void start_stream(struct handshake *h, int fd, bool tls)
 {
     int one = 1;
-    unsigned user_timeout = 5000; /* ms without acknowledgement until a dead host is given up */
+    /* ms until a connection is made anew. The kernel acknowledges, however slow the member is. */
+    unsigned user_timeout = 5000;
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
     setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof(one));
     setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &user_timeout, sizeof(user_timeout));
