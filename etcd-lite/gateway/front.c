@@ -17,7 +17,7 @@
 #include "etcd-lite/network/tls_pump.h"
 
 #define GREETING_MAX (16384 + 5) /* one TLS record */
-#define GREETING_MS  10000       /* who has said nothing by then is cut off */
+#define GREETING_MS  10000       /* for the first bytes, which clients send at once */
 #define MAX_ACCEPTS  64          /* at one go */
 #define RETRY_MS     100         /* after running out of descriptors */
 

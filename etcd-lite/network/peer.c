@@ -12,7 +12,7 @@
 #include "etcd-lite/base/metrics.h"
 
 #define RECONNECT_MIN   20
-#define RECONNECT_MAX   1000
+#define RECONNECT_MAX   1000        /* ms between attempts, which never end */
 #define WRITE_QUEUE_MAX (64u << 20) /* a member that takes nothing is cut off */
 
 struct remote;

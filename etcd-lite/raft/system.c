@@ -7,7 +7,8 @@
 #include "etcd-lite/raft/log_files.h"
 #include "etcd-lite/raft/raft_metadata.h"
 
-#define RECONNECT_MS 50
+#define RECONNECT_MS                                                                               \
+    50 /* after a failed attempt; a member that starts empty listens only briefly */
 
 static int adapter_init(struct raft_uv_transport *adapter, raft_id id, const char *address)
 {

@@ -17,9 +17,10 @@
  * cluster's. Reads that come while a round is on its way share the next one. A follower asks the
  * leader for such an index and waits until its own state has reached it. */
 
+/* A repeated question keeps its number, so a late answer to the first one counts. */
 #define ROUND_RETRY_MS 100
 #define ASK_RETRY_MS   500
-#define PROBE_MS       5000
+#define PROBE_MS       5000 /* between samples for the round-trip metric */
 /* A ping with this bit in its round carries a time, and only measures the round trip. */
 #define PROBE_ROUND (UINT64_C(1) << 63)
 

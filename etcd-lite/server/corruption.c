@@ -12,6 +12,7 @@
 #include "common/base/mem.h"
 #include "etcd-lite/server/server_internal.h"
 
+/* A member that misses these is left out of one comparison. That never counts against its data. */
 #define ANSWER_MS       30000 /* calculating the sum of a large store takes seconds */
 #define CONNECT_MS      5000  /* a member that runs is connected by then */
 #define CATCH_UP_MS     30000 /* for a starting member to reach what others have not compacted */

@@ -20,7 +20,7 @@
  * it has started, it does not count, and the cluster needs it for nothing. A leader that shall go
  * makes another member lead, which then removes it. */
 
-#define RETRY_MS   500
+#define RETRY_MS   500 /* the pause after a failed step, which is repeated without limit */
 #define GOODBYE_MS 300 /* for answers that are on their way */
 #define NEARLY     512 /* entries that a member may be behind when it is made a voter */
 enum { SETTLED_WHEN_APPLIED, SETTLED_WHEN_GONE, SETTLED_WHEN_VOTER };

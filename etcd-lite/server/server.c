@@ -24,8 +24,8 @@
 #define MAX_IN_FLIGHT    4 /* entries; what comes meanwhile goes into the next one together */
 #define MAX_ENTRY_BYTES  (1u << 20)
 #define MAX_ENTRY_OPS    1024
-#define HAND_OVER_MS     500
-#define INITIAL_CHECK_MS 3000
+#define HAND_OVER_MS     500  /* delays a stop; a slower election finishes without this member */
+#define INITIAL_CHECK_MS 3000 /* then it serves, and compares when it has a leader */
 #define COLLECT_VERSIONS 500 /* freed in one go, between other work */
 
 int64_t server_now_ms(void)
