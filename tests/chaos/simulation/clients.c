@@ -10,7 +10,7 @@
 #define LEASE_TTL           2
 
 struct client {
-    int64_t number, pause;
+    int64_t number, pause; /* a probe has no pause */
     struct node *node;
     struct request *waiting; /* for this answer, or until it loses patience */
     int64_t patient_until;
@@ -133,7 +133,7 @@ static struct request *new_request(struct client *c, enum op_kind kind)
 {
     struct request request = {{.kind = kind, .done = on_answer}, c, sim.history.n, 0};
     all.operations++;
-    c->patient_until = world.now + (sim.healed ? 2 * SECOND : random_below(400 * MS));
+    c->patient_until = world.now + sim.stretch * (c->pause ? random_below(400 * MS) : 2 * SECOND);
     return c->waiting = mem_dup(&request, sizeof(request));
 }
 
@@ -292,6 +292,11 @@ bool clients_probe(struct node *n)
     else if (c->successes == 1 && !is_waiting(c))
         send_query(c, OP_READ, (struct hist_record){.kind = HIST_GET, .key = n->name});
     return c->successes == 2;
+}
+
+void clients_reset_probes(void)
+{
+    memset(all.probes, 0, sizeof(all.probes));
 }
 
 void clients_record_final(struct node *n)

@@ -170,7 +170,7 @@ static void inject_regularly(void *unused)
 
 void faults_tempt(struct node *n)
 {
-    while (one_in(plan.temptation)) {
+    while (sim.faulty && one_in(plan.temptation)) {
         struct node *victim = one_in(3) ? node_leading() : n;
         schedule(NULL, one_in(2) ? 0 : random_delay(n->host->disk_latency), inject, victim);
     }
@@ -178,8 +178,9 @@ void faults_tempt(struct node *n)
 
 void faults_start(void)
 {
+    sim.faulty = true;
     plan = (struct plan){0};
-    plan.interval = (60 + random_below(300)) * MS;
+    plan.interval = (60 + random_below(300)) * MS * sim.stretch;
     plan.temptation = 2 + random_below(8);
     while (plan.total == 0)
         for (size_t i = 0; i < ARRAY_LEN(faults); i++)

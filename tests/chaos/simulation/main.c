@@ -17,12 +17,13 @@ static struct progress {
     uint64_t fingerprint, counters[COUNTERS];
 } * progress;
 uint64_t *counters;
+static bool slow;
 
 static void run_seeds(int64_t end, bool verbose)
 {
     for (; progress->seed < end; progress->seed++) {
         setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = CPU_SECONDS}, NULL);
-        schedule_run((uint64_t)progress->seed, verbose);
+        schedule_run((uint64_t)progress->seed, slow, verbose);
         progress->fingerprint ^= world.fingerprint;
         progress->simulated += world.now;
     }
@@ -74,6 +75,7 @@ int main(int argc, char **argv)
         {"seed", FLAG_INT, &first, "The seed of the first schedule"},
         {"schedules", FLAG_INT, &count, "How many consecutive seeds to run"},
         {"max-failures", FLAG_INT, &max_failures, "Stop when this many schedules have failed"},
+        {"slow", FLAG_BOOL, &slow, "Use slow networks, disks and processors throughout"},
         {"trace", FLAG_BOOL, &verbose, "Print faults, logs, Raft messages and answers"},
         {0}};
     cleanup_error struct error *e = NULL;

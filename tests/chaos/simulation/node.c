@@ -208,7 +208,8 @@ static void poll_and_check(void *node)
 
 static int64_t read_clock(void *node)
 {
-    return (world.now + ((struct node *)node)->host->clock_offset) / MS;
+    const struct host *h = ((struct node *)node)->host;
+    return (MAX(world.now, h->blocked_until) + h->clock_offset) / MS;
 }
 
 static uint32_t draw_number(void *node)

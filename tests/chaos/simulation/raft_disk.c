@@ -104,6 +104,7 @@ static bool write_now(void *node, const void *record, size_t len)
     struct raft_disk *d = ((struct node *)node)->run.disk;
     if (!disk_begin_write())
         return false;
+    process_block(world.sync_delay);
     buf_add(&d->log->data, record, len);
     if (len > sizeof(struct record_header)) /* with the first entry of a new cluster */
         d->last_index = 1;

@@ -3,10 +3,14 @@
 #include "tests/chaos/simulation/simulation.h"
 #include "tests/chaos/store/check.h"
 
-#define RECOVERY (60 * SECOND)
+#define RECOVERY     (60 * SECOND)
+#define SLOW_STRETCH 8
+#define SLOW_ROUNDS  6 /* in each, every member must answer a write and then a read */
+#define SLOW_ROUND   (15 * SECOND)
 
 struct simulation sim;
 static int64_t deadline;
+static int rounds_left;
 
 bool cluster_has_damage(void)
 {
@@ -111,6 +115,47 @@ static void await_recovery(void *unused)
     world.finished = true;
 }
 
+static void begin_faults(void)
+{
+    faults_start();
+    int64_t duration = 2 * SECOND + random_below(one_in(20) ? 12 * SECOND : 2 * SECOND);
+    duration *= sim.stretch;
+    deadline = world.now + duration + (sim.stretch > 1 ? 3 : 1) * RECOVERY;
+    schedule(NULL, duration, await_recovery, NULL);
+}
+
+static void await_progress(void *unused)
+{
+    bool answered = true;
+    for (struct node *n = sim.nodes; n < sim.nodes + sim.founders; n++)
+        answered &= n->run.serving && clients_probe(n);
+    if (answered) {
+        trace("every member has answered");
+        clients_reset_probes();
+        rounds_left--;
+        deadline = world.now + SLOW_ROUND;
+    } else if (world.now > deadline) {
+        violation("a slow cluster makes no progress in round %d", SLOW_ROUNDS - rounds_left + 1);
+    }
+    if (rounds_left)
+        schedule(NULL, 20 * MS, await_progress, NULL);
+    else
+        begin_faults();
+}
+
+/* With etcd-lite's default settings. The slowness lasts from the cold start to the end. */
+static void begin_slowly(void)
+{
+    sim.options.heartbeat_ms = 100;
+    sim.options.election_ms = 500;
+    world.network_delay = one_in(5) ? 0 : 200 * MS;
+    world.sync_delay = one_in(5) ? 0 : 500 * MS;
+    world.throttled = !one_in(5);
+    rounds_left = SLOW_ROUNDS;
+    deadline = RECOVERY;
+    await_progress(NULL);
+}
+
 static void choose_options(struct server_options *o)
 {
     *o = (struct server_options){.data_dir = DATA_DIR, .auto_repair = true};
@@ -122,12 +167,12 @@ static void choose_options(struct server_options *o)
     o->corrupt_check_ms = one_in(4) ? 500 : 0;
 }
 
-void schedule_run(uint64_t seed, bool verbose)
+void schedule_run(uint64_t seed, bool slow, bool verbose)
 {
     static const int sizes[] = {1, 2, 3, 3, 3, 3, 3, 3, 4, 5};
     world_reset(seed, verbose);
     invariants_reset();
-    sim = (struct simulation){0};
+    sim = (struct simulation){.stretch = slow ? SLOW_STRETCH : 1};
     sim.hosts_used = sim.founders = sizes[random_below(ARRAY_LEN(sizes))];
     choose_options(&sim.options);
     for (int i = 0; i < HOSTS; i++) {
@@ -143,9 +188,9 @@ void schedule_run(uint64_t seed, bool verbose)
     }
     watchers_start();
     clients_start();
-    faults_start();
-    int64_t duration = 2 * SECOND + random_below(one_in(20) ? 12 * SECOND : 2 * SECOND);
-    deadline = duration + RECOVERY;
-    schedule(NULL, duration, await_recovery, NULL);
+    if (slow)
+        begin_slowly();
+    else
+        begin_faults();
     world_run();
 }

@@ -34,7 +34,8 @@ extern struct simulation {
     int founders, hosts_used;
     int open_removals;             /* requested, and not known to be complete */
     struct server_options options; /* those that all members share */
-    bool healed;                   /* the faults are over */
+    int64_t stretch;               /* how many times longer clients wait, and faults are apart */
+    bool faulty, healed;           /* the faults have begun, and are over */
     struct history history;
 } sim;
 
@@ -53,7 +54,7 @@ enum counter {
 extern uint64_t *counters; /* summed over all schedules */
 
 /* --- schedule.c --- */
-void schedule_run(uint64_t seed, bool verbose); /* returns only if all checks pass */
+void schedule_run(uint64_t seed, bool slow, bool verbose); /* returns only if all checks pass */
 /* All listed members serve in their intended roles, and Raft knows no others. */
 bool cluster_is_whole(void);
 bool cluster_has_damage(void);
@@ -83,6 +84,7 @@ void invariants_check_member(struct node *n);                               /* b
 /* --- clients.c, watchers.c --- */
 void clients_start(void);
 bool clients_probe(struct node *n); /* true once a write and a read have succeeded there */
+void clients_reset_probes(void);
 void clients_record_final(struct node *n);
 int64_t value_number(struct bytes value); /* -1 if it is damaged */
 void watchers_start(void);

@@ -5,6 +5,7 @@
 #include "tests/chaos/simulation/system/system.h"
 
 #define EVENTS_MAX 3000000
+#define CPU_PERIOD (100 * MS)
 #define EPOCH      (1800000000 * SECOND)
 
 struct event {
@@ -60,6 +61,19 @@ void unschedule(const void *data)
         memmove(queue + i, queue + i + 1, (--queued - i) * sizeof(*queue));
 }
 
+void process_block(int64_t duration)
+{
+    struct host *h = world.process->host;
+    h->blocked_until = MAX(h->blocked_until, world.now) + duration;
+}
+
+static int64_t time_until_runnable(const struct process *p)
+{
+    int64_t wait = MAX(p->paused_until, p->host->blocked_until) - world.now;
+    int64_t phase = (world.now + p->host->number * CPU_PERIOD / HOSTS) % CPU_PERIOD;
+    return wait <= 0 && world.throttled && phase >= CPU_PERIOD / 10 ? CPU_PERIOD - phase : wait;
+}
+
 static void dispatch_events(void *unused)
 {
     while (!world.finished) {
@@ -71,8 +85,9 @@ static void dispatch_events(void *unused)
         world.fingerprint = mix(world.fingerprint, (uint64_t)e.time + world.random);
         if (e.process && e.process->dead)
             continue;
-        if (e.process && e.process->paused_until > world.now)
-            schedule(e.process, e.process->paused_until - world.now, e.run, e.data);
+        int64_t wait = e.process ? time_until_runnable(e.process) : 0;
+        if (wait > 0)
+            schedule(e.process, wait, e.run, e.data);
         else
             e.run(e.data);
     }

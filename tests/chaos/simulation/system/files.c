@@ -137,7 +137,7 @@ void disk_lose_unsynced(struct inode *root)
 int64_t disk_delay(const struct host *host)
 {
     int64_t stall = host->disk_stalled_until - world.now;
-    return random_delay(host->disk_latency) + (stall > 0 ? stall : 0);
+    return world.sync_delay + random_delay(host->disk_latency) + (stall > 0 ? stall : 0);
 }
 
 bool disk_begin_write(void)

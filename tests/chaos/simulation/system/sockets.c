@@ -35,6 +35,14 @@ static bool is_cut(const struct host *from, const struct host *to)
     return from->cut_until[to->number] > world.now;
 }
 
+static int64_t travel_time(const struct host *from)
+{
+    int64_t delay = world.network_delay;
+    if (delay)
+        delay += random_below(delay / 2) - delay / 4;
+    return MAX(from->blocked_until - world.now, 0) + delay + random_delay(from->latency);
+}
+
 static void consume(struct buf *b, size_t len)
 {
     if (len)
@@ -116,7 +124,7 @@ static void transmit(struct socket *s)
     s->sending = true;
     s->sent_at = world.now;
     s->in_flight = one_in(30) ? (size_t)random_below((int64_t)s->out.len + 1) : s->out.len;
-    schedule(NULL, random_delay(s->host->latency), arrive, s);
+    schedule(NULL, travel_time(s->host), arrive, s);
 }
 
 void socket_release(struct socket *s)
@@ -225,7 +233,7 @@ int __wrap_connect(int fd, struct host *address, socklen_t len)
 {
     struct socket *s = socket_of(fd);
     s->target = address;
-    schedule(NULL, random_delay(s->host->latency), establish, s);
+    schedule(NULL, travel_time(s->host) + world.network_delay, establish, s);
     errno = EINPROGRESS;
     return -1;
 }

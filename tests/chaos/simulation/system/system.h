@@ -45,6 +45,7 @@ struct host {
     int64_t disk_latency, disk_stalled_until, disk_full_until;
     struct socket *listener;
     int64_t latency, cut_until[HOSTS]; /* of what this host sends */
+    int64_t blocked_until;             /* see process_block() */
 };
 
 extern struct world {
@@ -52,7 +53,9 @@ extern struct world {
     uint64_t fingerprint; /* of all events so far */
     int64_t now;
     bool verbose, finished;
-    struct process *process; /* whose code is running, or NULL */
+    int64_t network_delay, sync_delay; /* added on every host */
+    bool throttled;                    /* each host runs for only a tenth of the time */
+    struct process *process;           /* whose code is running, or NULL */
     struct host hosts[HOSTS];
 } world;
 
@@ -65,6 +68,8 @@ void world_run(void); /* until world.finished */
 /* The event waits while its process is paused, and is dropped if that is dead. It may have none. */
 void schedule(struct process *process, int64_t delay, callback *run, void *data);
 void unschedule(const void *data); /* drops the last event that has this data */
+/* A blocking call in an event loop. It returns at once, but delays what the process does next. */
+void process_block(int64_t duration);
 int64_t random_below(int64_t limit);
 bool one_in(int64_t n);
 int64_t random_delay(int64_t typical); /* now and then many times longer */

@@ -95,8 +95,10 @@ void thread_spawn(callback *run, void *data)
 
 void thread_sleep(int64_t duration)
 {
-    if (!current->process)
+    if (!current->process) {
+        process_block(MIN(duration, world.sync_delay));
         return;
+    }
     schedule(current->process, duration, thread_resume, current);
     thread_suspend();
 }
