@@ -34,6 +34,7 @@ enum { RENEW_MS = 5000, RETRY_MS = 500, LEASE_SECONDS = 15 };
 static struct {
     const struct api_config *config;
     struct storage *storage;
+    int64_t publishing_ms; /* how long the endpoints took last time */
 } self;
 
 static const char *const system_namespaces[] = {"kube-system", "kube-public", "kube-node-lease",
@@ -140,7 +141,8 @@ static bool ensure_service(struct error **err)
 static char **living_addresses(size_t *n, struct error **err)
 {
     cleanup_free char *key = mem_printf(APISERVER_LEASES "%s", self.config->endpoint_address);
-    if (!storage_put_ttl(self.storage, key, "{}", LEASE_SECONDS, err))
+    /* The key must outlast the rest of this round and the next one, however slow the store is. */
+    if (!storage_put_ttl(self.storage, key, "{}", LEASE_SECONDS + 2 * self.publishing_ms / 1000, err))
         return NULL;
     char **list = storage_keys(self.storage, APISERVER_LEASES, err);
     *n = 0;
@@ -239,8 +241,11 @@ static bool publish_endpoints(struct error **err)
     if (!self.config->endpoint_address)
         return true;
     size_t n = 0;
+    int64_t began_ms = time_monotonic_ms();
     char **addresses = living_addresses(&n, err);
     bool ok = addresses && (n == 0 || put_endpoints(addresses, n, err));
+    if (ok)
+        self.publishing_ms = time_monotonic_ms() - began_ms;
     for (size_t i = 0; i < n; i++)
         free(addresses[i]);
     free(addresses);
