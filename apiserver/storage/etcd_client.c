@@ -15,9 +15,11 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 
+/* These three are for a quick server, and grow with its adaptive time-out. */
 #define CONNECT_TIMEOUT_MS 1000
 #define TRY_TIMEOUT_MS     3000 /* one server's turn; it may hang */
 #define STATUS_TIMEOUT_MS  500
+#define STATUS_MAX_MS      2000  /* a slower leader is no better than a follower */
 #define LONG_TRY_MS        20000 /* when the caller has a minute: large answers */
 #define LINE_MAX           ((size_t)512 * 1024 * 1024)
 #define IDLE_MAX           32 /* as many as there are workers to ask */
@@ -103,7 +105,7 @@ static enum etcd_outcome try_once(struct etcd_client *c, unsigned server, const 
                                   const char *body, bool again, int timeout_ms, uint64_t *revision,
                                   struct buf *protobuf, cJSON **answer, bool *elsewhere, struct error **err)
 {
-    const struct etcd_server *to = &c->servers[server];
+    struct etcd_server *to = &c->servers[server];
     cleanup_free char *url = mem_printf("%s%s", to->url, path);
     struct http_request q = {.method = "POST",
                              .url = url,
@@ -111,13 +113,16 @@ static enum etcd_outcome try_once(struct etcd_client *c, unsigned server, const 
                              .headers = protobuf ? JSON_HEADER "Accept: " PROTOBUF "\r\n" : JSON_HEADER,
                              .body = body,
                              .body_len = strlen(body),
-                             .connect_timeout_ms = CONNECT_TIMEOUT_MS,
+                             .connect_timeout_ms = adaptive_timeout_ms(&to->timeout, CONNECT_TIMEOUT_MS),
                              .timeout_ms = timeout_ms,
                              .repeatable = again};
     cleanup_http_response struct http_response r = {0};
     cleanup_error struct error *why = NULL;
     *elsewhere = true;
-    if (!http_exchange(c->http, &q, &r, &why)) {
+    int64_t began_ms = time_monotonic_ms();
+    bool answered = http_exchange(c->http, &q, &r, &why);
+    adaptive_timeout_record(&to->timeout, time_monotonic_ms() - began_ms);
+    if (!answered) {
         error_setf(err, "%s: %s", to->name, error_message(why));
         return r.sent ? ETCD_UNKNOWN : ETCD_FAILED;
     }
@@ -156,7 +161,8 @@ static enum etcd_outcome call_with_failover(struct etcd_client *c, const char *p
         cleanup_error struct error *why = NULL;
         unsigned server = atomic_load(&c->current) % c->server_count;
         int64_t left = deadline - time_monotonic_ms();
-        int most = timeout_ms >= 60000 ? LONG_TRY_MS : TRY_TIMEOUT_MS;
+        int most = adaptive_timeout_ms(&c->servers[server].timeout,
+                                       timeout_ms >= 60000 ? LONG_TRY_MS : TRY_TIMEOUT_MS);
         int limit = left < 200 ? 200 : left < most ? (int)left : most;
         bool elsewhere;
         outcome = try_once(c, server, path, body, again, limit, revision, protobuf, answer, &elsewhere, &why);
@@ -202,7 +208,8 @@ static bool ask_status(struct etcd_client *c, unsigned server, uint64_t *member,
 {
     cleanup_json cJSON *answer = NULL;
     bool elsewhere;
-    bool ok = try_once(c, server, "/v3/maintenance/status", "{}", true, STATUS_TIMEOUT_MS, NULL,
+    int limit = adaptive_timeout_ms(&c->servers[server].timeout, STATUS_TIMEOUT_MS);
+    bool ok = try_once(c, server, "/v3/maintenance/status", "{}", true, MIN(limit, STATUS_MAX_MS), NULL,
                        NULL, &answer, &elsewhere, NULL) == ETCD_DONE;
     *member = ok ? etcd_uint(json_get(answer, "header"), "member_id") : 0;
     *leader = ok ? etcd_uint(answer, "leader") : 0;
@@ -346,7 +353,7 @@ bool etcd_watch_run(struct etcd_watch *w, uint64_t start_revision,
     cleanup_free char *body = mem_printf("{\"create_request\":{\"key\":\"AA==\",\"range_end\":\"AA="
                                          "=\",\"start_revision\":\"%llu\"}}",
                                          (unsigned long long)start_revision);
-    const struct etcd_server *to = &c->servers[server];
+    struct etcd_server *to = &c->servers[server];
     cleanup_free char *url = mem_printf("%s/v3/watch", to->url);
     w->on_result = on_result;
     w->userdata = userdata;
@@ -360,14 +367,17 @@ bool etcd_watch_run(struct etcd_watch *w, uint64_t start_revision,
                              .headers = JSON_HEADER,
                              .body = body,
                              .body_len = strlen(body),
-                             .connect_timeout_ms = CONNECT_TIMEOUT_MS,
+                             .connect_timeout_ms = adaptive_timeout_ms(&to->timeout, CONNECT_TIMEOUT_MS),
                              .wake_fd = w->broken_fd,
                              .repeatable = true,
                              .on_body = on_watch_data,
                              .userdata = w};
     cleanup_http_response struct http_response r = {0};
     cleanup_error struct error *why = NULL;
+    int64_t began_ms = time_monotonic_ms();
     http_exchange(c->http, &q, &r, &why);
+    if (r.failure == HTTP_UNREACHABLE)
+        adaptive_timeout_record(&to->timeout, time_monotonic_ms() - began_ms);
     if (!w->ended)
         switch_to_next_server(c, server);
     if (w->ended)

@@ -12,8 +12,10 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 
+/* Both are for a quick server. A slow one gets up to SLOW_MS before etcd_call() takes over. */
 #define CONNECT_MS 800
 #define ANSWER_MS  500
+#define SLOW_MS    3000
 #define PAUSE_MS   1000 /* after a failure etcd_call() has it alone for so long */
 #define ANSWER_MAX 4096
 #define BODY       "{\"key\":\"AA==\",\"limit\":\"1\",\"count_only\":true}"
@@ -49,12 +51,18 @@ void etcd_question_free(struct etcd_question *q)
     free(q);
 }
 
+static int timeout_ms(const struct etcd_question *q, int least_ms)
+{
+    int ms = adaptive_timeout_ms(&q->client->servers[q->server].timeout, least_ms);
+    return MIN(ms, SLOW_MS);
+}
+
 static bool call_up(struct etcd_question *q)
 {
     q->server = atomic_load(&q->client->current) % q->client->server_count;
     const struct etcd_server *s = &q->client->servers[q->server];
     q->to = s->socket ? connection_open_unix(s->socket, CONNECT_MS, -1, NULL)
-                      : connection_open(s->url, q->client->tls, CONNECT_MS, -1, NULL);
+                      : connection_open(s->url, q->client->tls, timeout_ms(q, CONNECT_MS), -1, NULL);
     if (!q->to)
         return false;
     q->request =
@@ -101,7 +109,7 @@ static bool read_revision(const char *body, uint64_t *revision)
 
 static bool exchange(struct etcd_question *q, uint64_t *revision)
 {
-    int64_t deadline = time_monotonic_ms() + ANSWER_MS;
+    int64_t began = time_monotonic_ms(), deadline = began + timeout_ms(q, ANSWER_MS);
     size_t all = strlen(q->request);
     for (size_t sent = 0; sent < all;) {
         ssize_t n = connection_write(q->to, q->request + sent, all - sent);
@@ -128,8 +136,10 @@ static bool exchange(struct etcd_question *q, uint64_t *revision)
         size_t have = (size_t)(answer + got - body);
         if (have > len) /* nobody asked for more: we are out of step */
             return false;
-        if (have == len)
+        if (have == len) {
+            adaptive_timeout_record(&q->client->servers[q->server].timeout, time_monotonic_ms() - began);
             return read_revision(body, revision);
+        }
     }
     return false;
 }
@@ -140,9 +150,12 @@ bool etcd_question_ask(struct etcd_question *q, uint64_t *revision)
         hang_up(q);
     bool kept = q->to != NULL;
     if (kept) {
+        int64_t began = time_monotonic_ms();
         if (exchange(q, revision))
             return true;
         hang_up(q); /* it may have been closed while it was idle: once more with a new one */
+        if (time_monotonic_ms() - began >= ANSWER_MS) /* no, the server is slow or hangs */
+            return false;
     }
     if (time_monotonic_ms() < q->pause_until_ms)
         return false;

@@ -13,6 +13,7 @@
 #include "apiserver/storage/stored_value.h"
 #include "common/http/httpd.h"
 #include "common/json/json.h"
+#include "common/base/adaptive_timeout.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
@@ -21,9 +22,9 @@
 #define GAP_MAX_US          300
 #define GAP_EACH_US         40 /* what a question costs, over those who share it */
 #define SLOW_ANSWER_US      20000
-#define QUESTION_TIMEOUT_MS 10000
+#define QUESTION_TIMEOUT_MS 10000 /* a turn for each of three members; then the client retries */
 #define REACH_TIMEOUT_MS    8000 /* from the store's answer until the cache must have got there */
-#define STALLED_MS          1500 /* a watch that is this late is taken for dead */
+#define STALLED_MS          1500 /* a watch that is this late may be dead: see restart_if_stalled() */
 #define TIDY_MS             10000
 #define LOOK_MS             250 /* how often deadlines are looked at */
 #define NAMED_TIMEOUT_MS    3000 /* Kubernetes' limit for a resourceVersion that is not there yet */
@@ -239,10 +240,32 @@ static void *run_reader(void *arg)
     }
 }
 
+struct watch_progress {
+    uint64_t revision;
+    int64_t since_ms; /* when the watch reached it, or was last restarted */
+    struct adaptive_timeout timeout;
+};
+
+/* A late watch that still delivers is only slow, and a new one needs time to connect. */
+static void restart_if_stalled(struct storage *s, struct watch_progress *p, bool is_late)
+{
+    int64_t now = time_monotonic_ms();
+    int limit_ms = adaptive_timeout_ms(&p->timeout, STALLED_MS);
+    if (p->revision != storage_revision(s)) {
+        p->revision = storage_revision(s);
+        p->since_ms = now;
+    } else if (is_late && now - p->since_ms >= limit_ms) {
+        adaptive_timeout_record(&p->timeout, limit_ms);
+        p->since_ms = now;
+        etcd_watch_break(s->watch);
+    }
+}
+
 static void *run_timer(void *arg)
 {
     struct storage *s = arg;
     int64_t tidied = time_monotonic_ms();
+    struct watch_progress progress = {0};
     pthread_mutex_lock(&s->mutex);
     while (!atomic_load(&s->stopping)) {
         thread_cond_wait_until(&s->changed, &s->mutex, time_monotonic_ms() + LOOK_MS);
@@ -262,8 +285,7 @@ static void *run_timer(void *arg)
             link = &w->next;
         }
         pthread_mutex_unlock(&s->mutex);
-        if (stalled)
-            etcd_watch_break(s->watch);
+        restart_if_stalled(s, &progress, stalled);
         if (now - tidied >= TIDY_MS) {
             tidied = now;
             cleanup_caches struct caches all = storage_all_caches(s);

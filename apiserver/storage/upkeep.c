@@ -15,6 +15,8 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 
+enum { CALL_TIMEOUT_MS = 10000 }; /* a turn for each of three members; all callers retry */
+
 /* --- compaction, as Kubernetes' apiservers do it together ---
  * They share the key compact_rev_key; its version is a clock that all of them read, its value the
  * revision at the last tick. Who moves the clock on compacts to the revision of one interval ago.
@@ -38,7 +40,7 @@ static bool tick(struct storage *s, uint64_t *clock, uint64_t *revision, bool *w
     etcd_add_bytes(&body, "key", COMPACT_KEY, strlen(COMPACT_KEY));
     buf_adds(&body, "}}]}");
     cleanup_json cJSON *answer = NULL;
-    if (etcd_call(s->etcd, "/v3/kv/txn", body.data, false, 10000, &answer, NULL) != ETCD_DONE)
+    if (etcd_call(s->etcd, "/v3/kv/txn", body.data, false, CALL_TIMEOUT_MS, &answer, NULL) != ETCD_DONE)
         return false;
     *revision = etcd_header_revision(answer);
     *won = json_bool(answer, "succeeded", false);
@@ -58,7 +60,7 @@ static void compact(struct storage *s, uint64_t revision)
     buf_printf(&body, "{\"revision\":\"%" PRIu64 "\"}", revision);
     cleanup_json cJSON *answer = NULL;
     cleanup_error struct error *err = NULL;
-    if (etcd_call(s->etcd, "/v3/kv/compaction", body.data, false, 10000, &answer, &err) ==
+    if (etcd_call(s->etcd, "/v3/kv/compaction", body.data, false, CALL_TIMEOUT_MS, &answer, &err) ==
         ETCD_DONE)
         log_info("Compacted the store", "revision", log_int((long long)revision));
     else
@@ -121,7 +123,7 @@ static uint64_t grant(struct storage *s, int64_t ttl, struct error **err)
     cleanup_json cJSON *answer = NULL;
     cleanup_error struct error *why = NULL;
     /* A grant whose answer was lost expires by itself. */
-    if (etcd_call(s->etcd, "/v3/lease/grant", body, true, 10000, &answer, &why) !=
+    if (etcd_call(s->etcd, "/v3/lease/grant", body, true, CALL_TIMEOUT_MS, &answer, &why) !=
         ETCD_DONE) {
         storage_unavailable(err, why);
         return 0;
@@ -181,7 +183,7 @@ bool storage_put_ttl(struct storage *s, const char *key, const char *value, int6
     etcd_add_bytes(&body, "value", value, strlen(value));
     buf_printf(&body, ",\"lease\":\"%" PRIu64 "\"}", lease);
     cleanup_json cJSON *answer = NULL;
-    return etcd_call(s->etcd, "/v3/kv/put", body.data, true, 10000, &answer, err) ==
+    return etcd_call(s->etcd, "/v3/kv/put", body.data, true, CALL_TIMEOUT_MS, &answer, err) ==
            ETCD_DONE;
 }
 
@@ -197,7 +199,7 @@ char **storage_keys(struct storage *s, const char *prefix, struct error **err)
     etcd_add_bytes(&body, "range_end", end, len);
     buf_adds(&body, ",\"keys_only\":true}");
     cleanup_etcd_range struct etcd_range range = {0};
-    if (!etcd_range_read(s->etcd, body.data, 10000, &range, err))
+    if (!etcd_range_read(s->etcd, body.data, CALL_TIMEOUT_MS, &range, err))
         return NULL;
     char **out = mem_alloc((range.kv_count + 1) * sizeof *out);
     size_t n = 0;
