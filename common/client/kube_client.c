@@ -21,8 +21,8 @@
 #include "common/base/timefmt.h"
 #include "common/base/broker.h"
 
-#define REQUEST_TIMEOUT_MS 30000
-#define READY_TIMEOUT_MS   3000
+#define REQUEST_TIMEOUT_MS 30000 /* twice what an apiserver waits for its store */
+#define SPANS_TIMEOUT_MS   3000  /* traces may be lost */
 #define THROTTLED_MAX_MS   5000
 #define IDLE_MAX           6
 #define IDLE_MS            30000
@@ -43,7 +43,7 @@ static bool memory_file(const char *name, const char *data, int *fd, char **path
     return true;
 }
 
-static bool server_is_ready(void *client, const char *server, int stop_fd);
+static bool server_is_ready(void *client, const char *server, int timeout_ms, int stop_fd);
 
 struct kube_client *kube_client_new(const struct kube_client_config *config, struct error **err)
 {
@@ -260,7 +260,7 @@ static bool is_refused(struct kube_client *c, const struct http_response *answer
     return answer->status == 401 && c->config.cert_file;
 }
 
-static bool server_is_ready(void *client, const char *server, int stop_fd)
+static bool server_is_ready(void *client, const char *server, int timeout_ms, int stop_fd)
 {
     struct kube_client *c = client;
     cleanup_buf struct buf headers = {0};
@@ -269,7 +269,7 @@ static bool server_is_ready(void *client, const char *server, int stop_fd)
     buf_reserve(&headers, 4096);
     add_headers(c, "*/*", NULL, &headers);
     const struct http_request q = {
-        .method = "GET", .url = url, .headers = buf_str(&headers), .timeout_ms = READY_TIMEOUT_MS, .wake_fd = stop_fd};
+        .method = "GET", .url = url, .headers = buf_str(&headers), .timeout_ms = timeout_ms, .wake_fd = stop_fd};
     bool answered = http_exchange(c->http, &q, &answer, NULL);
     explicit_bzero(headers.data, headers.len);
     return answered && answer.status < 500 && !is_refused(c, &answer);
@@ -345,7 +345,7 @@ bool kube_client_post_spans(void *client, const struct buf *request, int stop_fd
                                    .headers = buf_str(&headers),
                                    .body = request->data,
                                    .body_len = request->len,
-                                   .timeout_ms = READY_TIMEOUT_MS,
+                                   .timeout_ms = SPANS_TIMEOUT_MS,
                                    .wake_fd = stop_fd};
     bool answered = http_exchange(c->http, &q, &answer, err);
     explicit_bzero(headers.data, headers.len);

@@ -6,7 +6,7 @@
 #include "common/client/kube_client.h"
 #include "common/client/kube_client_servers.h"
 
-#define CONNECT_TIMEOUT_MS 5000
+#define CONNECT_TIMEOUT_MS 5000 /* two round trips, of up to two seconds each; callers retry */
 
 struct stream_wake {
     struct stream_wake *next;

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include "common/json/json.h"
+#include "common/base/adaptive_timeout.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
@@ -15,18 +16,20 @@
 
 enum {
     CHECK_PERIOD_MS = 4000,
-    CHECK_GAP_MS = 200, /* between two checks, however many requests fail */
+    CHECK_TIMEOUT_MS = 3000, /* at least */
+    CHECK_GAP_MS = 200,      /* between two checks, however many requests fail */
     SERVERS_MAX = 64,
 };
 
 struct kube_servers {
     char *first_url, *file;
-    bool (*is_ready)(void *userdata, const char *url, int stop_fd);
+    bool (*is_ready)(void *userdata, const char *url, int timeout_ms, int stop_fd);
     void (*moved)(void *userdata);
     void *userdata;
     bool monitored;
     pthread_t thread;
     int stop_fd;
+    struct adaptive_timeout timeout;
 
     pthread_mutex_t lock; /* guards the members below */
     pthread_cond_t changed;
@@ -115,17 +118,33 @@ static void move_to(struct kube_servers *s, const char *url)
     s->moved(s->userdata);
 }
 
+/* Raises *longest_ms to the time that the check took. */
+static bool check_server(struct kube_servers *s, const char *url, int64_t *longest_ms)
+{
+    int64_t began_ms = time_monotonic_ms();
+    int timeout_ms = adaptive_timeout_ms(&s->timeout, CHECK_TIMEOUT_MS);
+    bool is_ready = s->is_ready(s->userdata, url, timeout_ms, s->stop_fd);
+    int64_t took_ms = time_monotonic_ms() - began_ms;
+    if (is_ready)
+        adaptive_timeout_record(&s->timeout, took_ms);
+    *longest_ms = MAX(*longest_ms, took_ms);
+    return is_ready;
+}
+
 static void check_servers(struct kube_servers *s)
 {
     cleanup_json cJSON *alternatives = list_alternatives(s, s->current->url);
-    if (!alternatives->child || s->is_ready(s->userdata, s->current->url, s->stop_fd))
+    int64_t longest_ms = 0;
+    if (!alternatives->child || check_server(s, s->current->url, &longest_ms))
         return;
     for (const cJSON *url = alternatives->child; url; url = url->next) {
-        if (s->is_ready(s->userdata, url->valuestring, s->stop_fd)) {
+        if (check_server(s, url->valuestring, &longest_ms)) {
             move_to(s, url->valuestring);
             return;
         }
     }
+    /* One silent server is probably dead. If none is ready, they may all be slow. */
+    adaptive_timeout_record(&s->timeout, longest_ms);
 }
 
 static void *monitor_servers(void *servers)

@@ -18,7 +18,7 @@ struct kube_servers_options {
     const char *first_url; /* the kubeconfig's */
     const char *file;      /* NULL: there are no other servers, and no thread is started */
     /* Both are called on the monitoring thread. is_ready gives up when stop_fd is readable. */
-    bool (*is_ready)(void *userdata, const char *url, int stop_fd);
+    bool (*is_ready)(void *userdata, const char *url, int timeout_ms, int stop_fd);
     void (*moved)(void *userdata);
     void *userdata;
 };

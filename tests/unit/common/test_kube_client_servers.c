@@ -5,6 +5,7 @@
 #include "common/json/json.h"
 #include "common/client/kube_client.h"
 #include "common/base/mem.h"
+#include "common/base/timefmt.h"
 #include "tests/unit/suite.h"
 
 struct server {
@@ -13,7 +14,7 @@ struct server {
     char url[64];
     atomic_bool unready;
     atomic_bool fails_on_post; /* answers 503, and is not ready from then on */
-    atomic_int posts, readiness_checks;
+    atomic_int posts, readiness_checks, readiness_delay_ms;
     struct httpd_stream *_Atomic watch;
 };
 
@@ -34,7 +35,10 @@ static void answer(struct httpd_request *r, void *userdata)
         httpd_stream_write(s->watch, "{}\n", 3);
         return;
     }
-    s->readiness_checks += strcmp(httpd_path(r), "/readyz") == 0;
+    if (strcmp(httpd_path(r), "/readyz") == 0) {
+        s->readiness_checks++;
+        time_sleep_ms(s->readiness_delay_ms);
+    }
     if (strcmp(httpd_method(r), "POST") == 0) {
         s->posts++;
         if (s->fails_on_post)
@@ -143,6 +147,18 @@ START_TEST(a_write_that_was_sent_is_not_repeated)
 }
 END_TEST
 
+START_TEST(a_slow_server_replaces_a_dead_one)
+{
+    second.readiness_delay_ms = 3200;
+    stop_server(&first);
+    connect_to(first.url);
+    cleanup_json cJSON *body = NULL;
+    for (int tries = 0; tries < 4 && !body; tries++)
+        body = kube_get(client, "/thing", NULL);
+    ck_assert_pstr_eq(json_str(body, "name"), "second");
+}
+END_TEST
+
 START_TEST(every_listed_server_is_tried)
 {
     cleanup_buf struct buf text = {0};
@@ -204,6 +220,7 @@ int main(void)
     tcase_add_test(t, the_kubeconfigs_server_comes_first);
     tcase_add_test(t, a_refused_write_goes_to_another_server);
     tcase_add_test(t, a_write_that_was_sent_is_not_repeated);
+    tcase_add_test(t, a_slow_server_replaces_a_dead_one);
     tcase_add_test(t, every_listed_server_is_tried);
     tcase_add_test(t, a_server_that_hangs_is_left);
     tcase_add_test(t, an_idle_watch_ends_when_its_server_is_not_ready);
