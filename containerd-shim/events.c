@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+/* Events are retried for as long as the shim runs. FINISH_MS only limits its exit. */
 enum { RETRY_MS = 500, IDLE_MS = 10000, FINISH_MS = 5000 };
 
 struct event {

@@ -350,7 +350,7 @@ static void look_whether_used(struct timer *unused)
 
 void service_init(int listening, void (*ended)(void))
 {
-    enum { FIRST_CALL_MS = 60000 };
+    enum { FIRST_CALL_MS = 60000 }; /* containerd may have died just after starting the shim */
     service.ended = ended;
     service.first_call.fired = look_whether_used;
     timer_set(&service.first_call, FIRST_CALL_MS);

@@ -11,7 +11,7 @@
 #define DEFAULT_CONFIG   "/etc/crictl.yaml"
 #define DEFAULT_ENDPOINT "unix:///run/containerd/containerd.sock"
 
-enum { DEFAULT_TIMEOUT_MS = 120000, EXIT_UNKNOWN_COMMAND = 3 };
+enum { DEFAULT_TIMEOUT_MS = 120000, EXIT_UNKNOWN_COMMAND = 3 }; /* see --timeout */
 
 static const struct command *const commands[] = {
     &command_config,  &command_exec,     &command_imagefsinfo, &command_images,  &command_info,

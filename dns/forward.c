@@ -18,7 +18,7 @@
 #define WAITERS_MAX        1000 /* for one question */
 #define BUCKETS            512
 #define ATTEMPT_TIMEOUT_MS 1500
-#define TOTAL_TIMEOUT_MS   5000
+#define TOTAL_TIMEOUT_MS   5000 /* by then a resolver asks again (resolv.conf's default) */
 #define AVOID_MS           10000 /* a server that did not answer */
 
 struct question {

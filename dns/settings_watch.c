@@ -6,6 +6,7 @@
 #include "common/client/recorder.h"
 #include "common/json/json.h"
 
+/* A forbidden list must not keep the server unready. Settings that arrive later still apply. */
 enum { FIRST_LIST_WAIT_MS = 3000 };
 
 struct settings_watch {

@@ -5,6 +5,7 @@
 #include "hollow-nodes/hollow.h"
 
 #define USER_AGENT "kubelet/v1.34.0 (linux/amd64) hollow"
+/* The time-out is that of the components' API client. */
 enum { TIMEOUT_MS = 30000, IDLE_MAX = 64, BUCKET_US = 100, BUCKETS = TIMEOUT_MS * 10 };
 
 static struct kube_client_config config;

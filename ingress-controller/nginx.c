@@ -27,7 +27,7 @@
 
 #define RESPAWN_MS      200
 #define RESPAWN_MAX_MS  10000
-#define POST_TIMEOUT_MS 10000
+#define POST_TIMEOUT_MS 10000 /* to a local socket; a sync that fails is retried */
 
 struct nginx {
     char *program, *configuration, *run_dir, *socket, *directives;

@@ -5,7 +5,7 @@
 #include "common/base/mem.h"
 #include "common/json/json.h"
 
-enum { TRIES_MAX = 3 };
+enum { TRIES_MAX = 3 }; /* as ingress-nginx's proxy-next-upstream-tries */
 
 const cJSON *relay_find_port(const cJSON *document, int port)
 {

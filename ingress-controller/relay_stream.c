@@ -18,6 +18,7 @@
 #include "ingress-controller/relay_routes.h"
 #include "ingress-controller/relay_tls.h"
 
+/* The defaults of nginx's preread_timeout and of ingress-nginx's proxy-connect-timeout. */
 enum { CHUNK = 65536, START_MAX = 20000, START_MS = 30000, CONNECT_MS = 5000 };
 
 struct side {

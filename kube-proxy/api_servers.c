@@ -15,6 +15,7 @@
 #define WATCH_PATH                                                                                 \
     "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"                                  \
     "?watch=true&fieldSelector=metadata.name%3Dkubernetes&timeoutSeconds=300"
+/* The server ends the watch after 300 s, so a longer silence is a dead connection. */
 enum { SILENCE_MAX_MS = 330000, RETRY_MS = 1000 };
 
 struct api_servers {

@@ -8,6 +8,7 @@
 #include "common/program/component.h"
 #include "local-path-provisioner/placement.h"
 
+/* A pod that is stuck is replaced when the work queue retries, with the current configuration. */
 enum { TIMEOUT_MS = 120000, FIRST_POLL_MS = 40 };
 
 static cJSON *append_named(cJSON *object, const char *list, const char *name)

@@ -13,6 +13,7 @@
 #include "common/tls/credential_file.h"
 #include "common/tls/system_cas.h"
 
+/* An extender's httpTimeout replaces the default, which is Kubernetes'. */
 enum { DEFAULT_TIMEOUT_MS = 5000, RESPONSE_MAX = 256 << 20 };
 
 static const struct {

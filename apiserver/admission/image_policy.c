@@ -15,6 +15,7 @@
 #define SHAPE                                                                                      \
     "{kubeConfigFile: string, allowTTL: integer, denyTTL: integer, retryBackoff: integer, "        \
     "defaultAllow: boolean}"
+/* Kubernetes also waits 30 s for this webhook. */
 enum { TIMEOUT_MS = 30000, TTL_MAX_SECONDS = 1800, BACKOFF_MAX_MS = 300000 };
 
 static struct {

@@ -14,7 +14,7 @@
 #include "common/base/timefmt.h"
 
 enum {
-    ANSWER_MS = 5000,
+    ANSWER_MS = 5000, /* as in Kubernetes */
     AVAILABLE_EVERY_MS = 10000,
     UNAVAILABLE_EVERY_MS = 1000,
     OPENAPI_EVERY_MS = 60000,

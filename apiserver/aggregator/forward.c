@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/testing/variables.h"
 
+/* ANSWER_MS is the default of --request-timeout. */
 enum { FORWARDING_MAX = 128, ANSWER_MS = 60000 };
 
 bool aggregator_takes(const struct api_request *req)

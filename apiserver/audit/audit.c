@@ -17,6 +17,7 @@
 
 enum {
     BLOCKING_BATCH_MAX = 400,
+    /* Both as in Kubernetes; the pauses back off. */
     WEBHOOK_TIMEOUT_MS = 30000,
     WEBHOOK_ATTEMPTS = 5,
     LOG_BATCH_BYTES = 1 << 18

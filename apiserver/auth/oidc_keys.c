@@ -13,6 +13,7 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 
+/* A request waits for the keys. After a time-out, a later one fetches them again. */
 enum { TIMEOUT_MS = 10000, ANSWER_MAX = 1 << 20, SPACING_US = 250000 };
 
 struct key_set {

@@ -12,8 +12,8 @@ static struct {
     struct remote remote;
     char *api_version;
     int64_t ttl_ms;
-    struct review_cache *cache; /* NULL: there is no webhook */
-} webhook = {.remote.timeout_ms = 30000};
+    struct review_cache *cache;           /* NULL: there is no webhook */
+} webhook = {.remote.timeout_ms = 30000}; /* as in Kubernetes */
 
 bool token_webhook_configure(const struct authentication_options *o, struct error **err)
 {

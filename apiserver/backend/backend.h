@@ -4,6 +4,7 @@
 #include "apiserver/request/request.h"
 #include "common/http/http_client.h"
 
+/* Go's default HTTP transport allows as long for a TLS handshake. */
 enum { BACKEND_CONNECT_MS = 10000, KUBELET_PORT = 10250 };
 struct backend {
     struct tls_client *tls;

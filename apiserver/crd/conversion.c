@@ -14,8 +14,8 @@
 #include "common/base/mem.h"
 
 enum {
-    TIMEOUT_MS = 30000,
-    BATCH = 500, /* objects in one question */
+    TIMEOUT_MS = 30000, /* the most that an admission webhook may take */
+    BATCH = 500,        /* objects in one question */
     ANSWER_MAX = 64 << 20,
     REMEMBERED = 4096, /* places */
     REMEMBERED_BYTES = 16 << 20,

@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "common/json/yaml.h"
 
+/* KMS_TIMEOUT_MS is the default of a provider's field "timeout". */
 enum { TRANSFORMERS_MAX = 1000, KMS_TIMEOUT_MS = 3000 };
 
 static bool refuse(struct error **err, const char *why)

@@ -14,6 +14,7 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 
+/* One silent kubelet must not hold up the metrics of the others for long. */
 enum { TIMEOUT_MS = 5000, ANSWER_MAX = 16 << 20, AT_ONCE = 32 };
 
 /* --- asking kubelets --- */

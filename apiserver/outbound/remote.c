@@ -8,6 +8,7 @@
 #include "common/base/timefmt.h"
 
 #define TRANSIENT "Transient" /* the reason of an error after which another attempt may succeed */
+/* The attempts and the first pause are those of Kubernetes' webhook back-off. */
 enum { ANSWER_MAX = 1 << 20, ATTEMPTS = 5, FIRST_PAUSE_MS = 500 };
 
 bool remote_load(struct remote *r, const char *kubeconfig, struct error **err)

@@ -15,6 +15,7 @@ struct traffic {
     atomic_uint under_way;
 };
 static struct traffic queries = {.threads = 64, .limit = 64, .timeout_ms = 45000};
+/* The collector is on this machine, and traces may be lost. */
 static struct traffic reports = {.threads = 2, .limit = 64, .timeout_ms = 3000};
 static const char *collector_socket;
 static struct backend collector;

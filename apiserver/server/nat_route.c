@@ -6,7 +6,7 @@
 #include "common/base/text.h"
 #include "common/http/connection.h"
 
-enum { CONFIRMATION_MS = 5000 };
+enum { CONFIRMATION_MS = 5000 }; /* one round trip; the kubelet then opens another tunnel */
 
 /* The credentials alone decide whose tunnel it is. NULL if they are not a node's. */
 static const char *node_of(const struct api_user *user)

@@ -8,6 +8,7 @@
 #include "common/json/json_arena.h"
 #include "common/base/mem.h"
 
+/* The time-out is for one page. A load that fails is repeated. */
 enum { PAGE = 500, SMALL_PAGE = 100, KEYS_PAGE = 20000, THREADS_MAX = 4, TIMEOUT_MS = 60000 };
 
 struct loader {

@@ -23,7 +23,7 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 
-#define WRITE_TIMEOUT_MS 15000
+#define WRITE_TIMEOUT_MS 15000 /* outlasts an election; then the worker is freed and the client retries */
 
 /* --- start and stop --- */
 

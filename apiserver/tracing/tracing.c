@@ -17,6 +17,7 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 
+/* The time-out is OpenTelemetry's default for an export. */
 enum { MILLION = 1000000, TIMEOUT_MS = 10000, ANSWER_MAX = 65536 };
 
 struct trace {

@@ -22,7 +22,7 @@ enum {
     STRING_MAX = 256,
     MESSAGE_MAX = 500,
     WEBHOOKS_MAX = 16,
-    POST_TIMEOUT_MS = 3000,
+    POST_TIMEOUT_MS = 3000, /* traces may be lost */
 };
 
 struct webhook_call {

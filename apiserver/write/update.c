@@ -20,7 +20,7 @@
 #include "common/json/json_limits.h"
 #include "common/base/mem.h"
 
-enum { CLAIM_ATTEMPTS = 32 };
+enum { CLAIM_ATTEMPTS = 32 }; /* counts conflicts, not time */
 
 /* One run of storage_update's callback, with what it leaves behind. */
 struct run {

@@ -6,6 +6,7 @@
 #include "common/base/timefmt.h"
 #include "common/client/kube_client_internal.h"
 
+/* The response takes one round trip. */
 enum { RESPONSE_MS = 10000, HEAD_MAX = 16384 };
 
 cJSON *kube_client_all_servers(struct kube_client *c)

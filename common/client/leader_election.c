@@ -308,6 +308,7 @@ void leader_election_release(struct leader_election *e)
         json_set_str(lease, "spec.holderIdentity", "");
         json_set_int(lease, "spec.leaseDurationSeconds", 1);
         cleanup_error struct error *err = NULL;
+        /* The process is stopping. If this takes too long, the lease just expires. */
         cleanup_json cJSON *answer = kube_request_timeout(e->client, "PUT", e->path, NULL, lease, 3000, &err);
         if (!answer)
             log_warn("Cannot release the lease", "lease", e->name, "error", error_message(err));

@@ -22,7 +22,7 @@
 #define SPAM_REFILL_MS   300000.0 /* one more event each five minutes */
 #define SIMILAR_MAX      10
 #define SIMILAR_WINDOW_S 600
-#define ATTEMPTS_MAX     12
+#define ATTEMPTS_MAX     12 /* as in client-go; events may be lost */
 
 struct event {
     struct event *next;

@@ -3,7 +3,7 @@
 #include "common/client/kube_client.h"
 #include "common/base/log.h"
 
-enum { TIMEOUT_MS = 10000 };
+enum { TIMEOUT_MS = 10000 }; /* as Kubernetes' delegated authentication and authorization */
 
 static cJSON *review(struct kube_client *client, const char *api, const char *kind,
                      const char *path, cJSON *spec_taken)

@@ -162,6 +162,7 @@ enum connection_event connection_wait(const struct connection *c,
 
 void connection_socket_options(int fd)
 {
+    /* The peer's kernel answers these probes, however slow its program is. */
     int idle = 10, interval = 5, count = 3, on = 1;
     unsigned unacknowledged_ms = 30000;
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);

@@ -13,6 +13,7 @@
 #include "common/base/timefmt.h"
 #include "common/http/reverse.h"
 
+/* These free the thread of a client that has stopped reading. */
 enum { HEAD_TIMEOUT_MS = 10000, GOODBYE_MS = 2000 };
 
 struct httpd_upgrade {

@@ -16,8 +16,8 @@
 #include "common/http/websocket.h"
 
 enum {
-    CONNECT_TIMEOUT_MS = 10000,
-    ANSWER_TIMEOUT_MS = 60000,
+    CONNECT_TIMEOUT_MS = 10000, /* as Go's default for a TLS handshake */
+    ANSWER_TIMEOUT_MS = 60000, /* the default of --request-timeout */
     LAST_WORDS_MS = 10000, /* for bytes under way when the other side has ended */
     HEADER_MAX = 16 * 1024,
     BODY_MAX = 64 * 1024,

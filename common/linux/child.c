@@ -16,6 +16,7 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 
+/* KILL_WAIT_MS: a process that waits for a disk may outlive SIGKILL indefinitely. */
 enum { STREAMS = 3, DEFAULT_OUTPUT_MAX = 64 << 20, POLL_MS = 10, KILL_WAIT_MS = 5000 };
 
 struct child {

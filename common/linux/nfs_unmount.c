@@ -3,7 +3,7 @@
 #include "common/base/text.h"
 #include "common/linux/child.h"
 
-enum { TIMEOUT_MS = 10000 };
+enum { TIMEOUT_MS = 10000 }; /* an unmount can hang for good if the server is gone */
 
 bool nfs_is_type(const char *type)
 {

@@ -27,6 +27,7 @@ uint64_t policy_query_hash(const char *name, const char *resource_version)
 
 static bool limit_waiting(int fd)
 {
+    /* Both ends are on this node, and the kubelet asks again until it has an answer. */
     const struct timeval limit = {.tv_sec = 1};
     return setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
            setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) == 0;

@@ -10,7 +10,7 @@
 #include "common/tls/credential_file.h"
 #include "common/tls/system_cas.h"
 
-enum { TIMEOUT_MS = 10000 };
+enum { TIMEOUT_MS = 10000 }; /* OpenTelemetry's default for an export */
 
 struct span_collector {
     char *url;

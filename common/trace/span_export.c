@@ -17,7 +17,7 @@ enum {
     BATCH_MS = 100,
     HEARTBEAT_MS = 5000,
     RETRY_MS = 1000,
-    ATTEMPTS = 3,
+    ATTEMPTS = 3, /* traces may be lost */
     STOP_MS = 200,
     LOG_PERIOD_MS = 600000,
     /* What may wait for each destination, and is sent as one request. The flow collector accepts no

@@ -203,7 +203,7 @@ bool claim_children(const struct claim *c, struct informer *children, struct kub
 
 /* --- expectations --- */
 
-enum { EXPECTATION_LIFETIME_MS = 5 * 60 * 1000 };
+enum { EXPECTATION_LIFETIME_MS = 5 * 60 * 1000 }; /* as in Kubernetes */
 
 struct awaited_deletion {
     char *object_key, *uid;

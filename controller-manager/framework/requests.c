@@ -119,7 +119,7 @@ static void hide_random_name(struct error *e, const cJSON *pod)
 
 cJSON *create_pod(struct kube_client *c, cJSON *pod, struct error **err)
 {
-    enum { ATTEMPTS = 5 };
+    enum { ATTEMPTS = 5 }; /* then the work queue retries, with a back-off */
     cleanup_free char *collection = kube_path_new("v1", "pods", meta_ns(pod), NULL, NULL);
     bool maybe_created = false;
     for (int attempt = 0;; attempt++) {

@@ -15,7 +15,7 @@
 #include "controller-manager/framework/requests.h"
 
 enum {
-    DELETION_TIMEOUT_S = 120
+    DELETION_TIMEOUT_S = 120 /* as in Kubernetes */
 }; /* how long an evicted pod counts as gone though nobody has deleted it */
 
 struct disruption {

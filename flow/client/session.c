@@ -15,6 +15,7 @@
 #include "common/base/timefmt.h"
 #include "flow/client/credential_plugin.h"
 
+/* A person waits for these requests, and can repeat the command. */
 enum { DEFAULT_TIMEOUT_MS = 15000, IDLE_CONNECTIONS = 8, IDLE_MS = 30000, STATUS_MAX = 65536 };
 
 struct session {

@@ -17,7 +17,7 @@ enum {
     GATHER_MS = 50,
     IDLE_MS = 2000,
     RETRY_MS = 1000,
-    TIMEOUT_MS = 4000,
+    TIMEOUT_MS = 4000, /* traces may be lost */
     FORGOTTEN_MS = 10 * 60 * 1000,
 };
 

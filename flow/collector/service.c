@@ -14,6 +14,7 @@
 #include "flow/collector/relay.h"
 #include "flow/collector/server.h"
 
+/* The store and the API are asked again in later rounds of upkeep. */
 enum { UPKEEP_MS = 2000, STORE_TIMEOUT_MS = 1500, API_TIMEOUT_MS = 2000, STORE_IDLE_MS = 30000 };
 enum { HISTORY_BYTES_MIN = 64 << 10 };
 

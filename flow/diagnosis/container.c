@@ -6,6 +6,7 @@
 #include "flow/path/sockets.h"
 #include "flow/path/trace.h"
 
+/* The diagnosis continues without the log of a node that does not answer. */
 enum { LOG_BYTES = 1 << 20, LOG_TIMEOUT_MS = 4000 };
 
 struct container container_in(struct inquiry *inquiry, const cJSON *pod, const cJSON *spec)

@@ -5,7 +5,7 @@
 #include "common/api/selector.h"
 #include "common/base/timefmt.h"
 
-enum { COLLECTOR_TIMEOUT_MS = 4000 };
+enum { COLLECTOR_TIMEOUT_MS = 4000 }; /* the diagnosis also works without a collector */
 
 static cJSON *ask_for_path(struct inquiry *inquiry, const char *path, int timeout_ms)
 {

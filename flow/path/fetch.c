@@ -5,6 +5,7 @@
 #include "common/base/timefmt.h"
 #include "common/client/kube_client.h"
 
+/* A person waits, and silence is one of the results. */
 enum { TIMEOUT_MS = 3000, LOG_DELAY_MS = 250 };
 enum { NOT_TRIED = -3, REFUSED, NOT_HTTP, NO_ANSWER };
 

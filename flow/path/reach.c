@@ -5,7 +5,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-enum { CONNECT_SECONDS = 3 };
+enum { CONNECT_SECONDS = 3 }; /* allows for one lost SYN */
 
 static bool any_has_address(const cJSON *objects, const char *list, const char *field,
                             const char *ip)

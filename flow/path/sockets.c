@@ -2,6 +2,7 @@
 #include "common/client/kube_client.h"
 #include "flow/path/trace.h"
 
+/* The diagnosis continues without the sockets of a node that does not answer. */
 enum { TIMEOUT_MS = 3000, FIRST_EPHEMERAL_PORT = 32768 };
 
 bool version_is_skiff(const cJSON *version)

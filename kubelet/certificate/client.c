@@ -14,7 +14,7 @@
 #include "kubelet/certificate/rotation.h"
 
 #define PREFIX "kubelet-client"
-enum { BOOTSTRAP_WAIT_MS = 2000 };
+enum { BOOTSTRAP_WAIT_MS = 2000 }; /* then the bootstrap continues in the background */
 
 /* There is one kubelet per process. Set before the rotation thread starts, and its own from then
  * on. */

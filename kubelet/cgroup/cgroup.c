@@ -415,7 +415,7 @@ static uint64_t or_unlimited(int64_t limit)
 /* systemd makes the group in its own time after it has said yes. */
 static bool wait_for_group(const char *dir, struct error **err)
 {
-    enum { LONGEST_MS = 10000 };
+    enum { LONGEST_MS = 10000 }; /* the group still appears, and the next attempt finds it */
     int64_t until = time_monotonic_ms() + LONGEST_MS;
     while (access(dir, F_OK) != 0) {
         if (time_monotonic_ms() > until) {

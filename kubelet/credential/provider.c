@@ -14,6 +14,7 @@
 #include "kubelet/credential/credential.h"
 #include "kubelet/credential/provider_account.h"
 
+/* Kubernetes also gives a plugin one minute. */
 enum { TIMEOUT_MS = 60000, ANSWER_MAX = 1 << 20, CACHE_MAX = 256 };
 static const char group[] = "credentialprovider.kubelet.k8s.io/";
 

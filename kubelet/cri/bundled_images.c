@@ -7,6 +7,7 @@
 #include "common/base/timefmt.h"
 #include "common/linux/child.h"
 
+/* After either time-out, the pod that needs the image tries again. */
 enum { IMPORT_TIMEOUT_MS = 300000, LISTED_TIMEOUT_MS = 10000, POLL_MS = 20 };
 
 struct bundled_images {

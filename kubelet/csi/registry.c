@@ -51,6 +51,7 @@ ProtobufCMessage *csi_call(struct rpc_client *client, const char *method,
                            const ProtobufCMessage *request,
                            const ProtobufCMessageDescriptor *answer_type, struct error **err)
 {
+    /* Two minutes as in Kubernetes; less for calls that change no volume. */
     enum { TIMEOUT_MS = 120000, SHORT_MS = 10000 };
     bool mounts = strstr(method, "Volume") && !strstr(method, "VolumeStats");
     return rpc_message_call(client, method, request, answer_type, mounts ? TIMEOUT_MS : SHORT_MS, err);

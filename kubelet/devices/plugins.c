@@ -21,7 +21,7 @@
 
 enum {
     RESOURCES_MAX = 1024,
-    CALL_TIMEOUT_MS = 30000,
+    CALL_TIMEOUT_MS = 30000,          /* Kubernetes' limit for PreStartContainer */
     CAPACITY_KEPT_MS = 5 * 60 * 1000, /* after a plugin has gone, as in Kubernetes */
 };
 

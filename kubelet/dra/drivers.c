@@ -20,7 +20,7 @@
 #include "kubelet/dra/dra.pb-c.h"
 #include "kubelet/dra/health.h"
 
-enum { CALL_TIMEOUT_MS = 45000, WIPE_DELAY_MS = 30000 };
+enum { CALL_TIMEOUT_MS = 45000, WIPE_DELAY_MS = 30000 }; /* as in Kubernetes */
 
 struct registration {
     struct registration *next;

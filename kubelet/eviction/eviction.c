@@ -180,7 +180,7 @@ static bool evict_one_pod(struct kubelet *k, const struct threshold *t, const st
             continue;
         kubelet_metrics_eviction(eviction_signal_name(t->signal));
         log_warn("Evicting a pod", "pod", victim->key, "signal", eviction_signal_name(t->signal));
-        enum { WAIT_MS = 30000 };
+        enum { WAIT_MS = 30000 }; /* Kubernetes' podCleanupTimeout */
         free(eviction.ending_uid);
         eviction.ending_uid = mem_strdup(victim->uid);
         eviction.ending_until_ms = time_monotonic_ms() + WAIT_MS + grace * 1000;

@@ -9,6 +9,7 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 
+/* The time-out leaves a second server its turn within a resolver's five seconds. */
 enum { QUERIES_MAX = 128, SERVER_TIMEOUT_SECONDS = 2, BUSY_PAUSE_MS = 5 };
 
 static atomic_int running_queries;

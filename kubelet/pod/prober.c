@@ -10,7 +10,7 @@
 #include "kubelet/probe/probe.h"
 #include <string.h>
 
-#define ERROR_RETRIES 3
+#define ERROR_RETRIES 3 /* as in Kubernetes */
 /* The first readiness probe comes before most servers listen. Kubernetes allows further ones outside
  * the period while a container is not ready. Only their success counts. */
 enum { EXTRA_PROBES_FOR_MS = 1000, EXTRA_PAUSE_MS = 10 };

@@ -18,7 +18,7 @@
 #define NFS_TIMEOUT "Timeout"
 
 enum {
-    MOUNT_TIMEOUT_MS = 60000,
+    MOUNT_TIMEOUT_MS = 60000, /* the pod retries with a back-off */
     USAGE_TIMEOUT_MS = 10000,
     WAITING_MAX = 128, /* half of the threads that sync pods */
 };

@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/api/selector.h"
 
+/* A late answer only shows as unhealthy in this response. */
 enum { ANSWER_MS = 5000, ANSWER_BYTES_MAX = 4096 };
 
 static const struct component {

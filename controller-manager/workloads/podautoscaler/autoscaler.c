@@ -28,6 +28,7 @@
 #define API      "autoscaling/v2"
 #define RESOURCE "horizontalpodautoscalers"
 
+/* After so many conflicts, the next sync tries again. */
 enum { CONFLICT_TRIES = 5, STALE_CACHE_RECHECK_MS = 100 };
 
 /* What is known of an autoscaler beside its object. */

@@ -4,6 +4,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
+/* After so many conflicts, the next sync tries again. */
 enum { CONFLICT_TRIES = 5, KNOWN_MAX_AGE_MS = 600000, UNKNOWN_MAX_AGE_MS = 30000 };
 
 static int group_length(const char *api_version)
