@@ -123,14 +123,25 @@ void election_note_sent(struct consensus *c, const struct raft_message *m)
     }
 }
 
+/* libraft refuses pre-votes until its own randomized timeout ends, so an election would wait for
+ * the slowest timer of a majority. The minimum timeout is enough (Raft dissertation, 4.2.3). */
+static void note_request(struct consensus *c, const struct raft_request_vote *request)
+{
+    struct election *e = &c->election;
+    if (!request->pre_vote)
+        e->leaderless = false; /* let that election finish */
+    else if (running_time(&c->io) - e->contact_at >= e->timeout_ms)
+        consensus_note_gone(c, consensus_status(c).leader);
+}
+
 bool election_admit_message(struct consensus *c, const struct raft_message *m)
 {
     if (m->type == RAFT_APPEND_ENTRIES)
         note_contact(c, m->append_entries.term);
     else if (m->type == RAFT_APPEND_ENTRIES_RESULT && c->raft.state == RAFT_LEADER)
         note_contact(c, m->append_entries_result.term);
-    else if (m->type == RAFT_REQUEST_VOTE && !m->request_vote.pre_vote)
-        c->election.leaderless = false; /* let that election finish */
+    else if (m->type == RAFT_REQUEST_VOTE)
+        note_request(c, &m->request_vote);
     return !(is_pre_vote_grant(m) && is_yielding(c));
 }
 
@@ -164,7 +175,7 @@ static void adjust_timer(struct consensus *c)
     bool due = is_in_pre_vote(r) || (r->state == RAFT_FOLLOWER && c->election.leaderless);
     if (due && is_yielding(c))
         r->election_timer_start = now;
-    else if (due && waited >= PRE_VOTE_MS)
+    else if (due && (r->state == RAFT_FOLLOWER || waited >= PRE_VOTE_MS))
         r->election_timer_start = now - 2 * (raft_time)r->election_timeout;
 }
 
