@@ -10,7 +10,7 @@
 #include "common/base/timefmt.h"
 
 enum {
-    LOOKUP_WAIT_MS = 5000,
+    LOOKUP_WAIT_MS = 5000, /* for one check; the next one takes a result that comes later */
     FIRST_RETRY_MS = 10,
     LONGEST_RETRY_MS = 1000,
     WARN_AFTER_MS = 3000,
@@ -89,13 +89,16 @@ static int64_t request_lookup(struct policy_gate *g)
     return now;
 }
 
-static enum lookup await_lookup(struct policy_gate *g, int64_t since_us)
+static enum lookup await_lookup(struct policy_gate *g, struct policy_gate_pass *pass)
 {
+    int64_t since_us = pass->prefetched_us ? pass->prefetched_us : request_lookup(g);
     int64_t until = time_monotonic_ms() + LOOKUP_WAIT_MS;
     pthread_mutex_lock(&g->lock);
     while (g->began_us < since_us && thread_cond_wait_until(&g->finished, &g->lock, until))
         ;
-    enum lookup result = g->began_us < since_us ? LOOKUP_FAILED : g->result;
+    bool is_pending = g->began_us < since_us;
+    enum lookup result = is_pending ? LOOKUP_FAILED : g->result;
+    pass->prefetched_us = is_pending ? since_us : 0;
     pthread_mutex_unlock(&g->lock);
     return result;
 }
@@ -154,9 +157,7 @@ int64_t policy_gate_check(struct policy_gate *g, struct policy_gate_pass *pass,
         return 0;
     if (!pass->waiting_since_ms)
         pass->waiting_since_ms = time_monotonic_ms();
-    enum lookup lookup =
-        await_lookup(g, pass->prefetched_us ? pass->prefetched_us : request_lookup(g));
-    pass->prefetched_us = 0;
+    enum lookup lookup = await_lookup(g, pass);
     cleanup_error struct error *why = NULL;
     pass->passed = may_start(g, lookup, pod, &why);
     int64_t waited = time_monotonic_ms() - pass->waiting_since_ms;

@@ -7,6 +7,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
+#include "common/base/timefmt.h"
 #include "kubelet/policy_gate.h"
 #include "tests/unit/suite.h"
 
@@ -16,9 +17,10 @@ enum proxy { ABSENT, BEHIND, CURRENT };
 static const struct {
     enum api api;
     enum proxy proxy;
-    bool other_plugin, is_static, has_run, starts;
+    bool other_plugin, is_static, has_run, is_slow, starts;
 } cases[] = {
     {EMPTY, ABSENT, .starts = true},
+    {EMPTY, ABSENT, .is_slow = true, .starts = true},
     {EMPTY, BEHIND, .starts = true},
     {HAS_POLICY, ABSENT, .starts = false},
     {HAS_POLICY, ABSENT, .other_plugin = true, .starts = true},
@@ -45,6 +47,8 @@ static cJSON *list_policies(void *userdata, const char *method, const char *path
                             const char *content_type, const cJSON *body, struct error **err)
 {
     (void)userdata, (void)method, (void)path, (void)content_type, (void)body;
+    if (cases[current].is_slow)
+        time_sleep_ms(5200); /* longer than one check waits */
     if (cases[current].api == EMPTY)
         return parse("{\"items\":[]}");
     if (cases[current].api == HAS_POLICY)
