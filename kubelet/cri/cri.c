@@ -17,6 +17,7 @@
 #include <string.h>
 
 #define CALL_TIMEOUT_MS 120000 /* Kubernetes' --runtime-request-timeout */
+#define POLL_TIMEOUT_MS 10000  /* for calls that are repeated, and must not hold up the node's Lease */
 
 static bool rpc_call(void *userdata, const char *method, const ProtobufCMessage *request,
                      const ProtobufCMessageDescriptor *answer_type, int64_t timeout_ms,
@@ -119,7 +120,7 @@ bool cri_version(const struct cri *c, char **name, char **version, struct error 
     Runtime__V1__VersionRequest request = RUNTIME__V1__VERSION_REQUEST__INIT;
     request.version = "v1";
     cleanup_answer Runtime__V1__VersionResponse *answer =
-        call_runtime(c, "RuntimeService/Version", &request, DESCRIPTOR(version), 10000, err);
+        call_runtime(c, "RuntimeService/Version", &request, DESCRIPTOR(version), POLL_TIMEOUT_MS, err);
     if (!answer)
         return false;
     *name = mem_strdup(answer->runtime_name);
@@ -143,7 +144,7 @@ bool cri_cgroup_driver(const struct cri *c, const char **driver, struct error **
     cleanup_error struct error *failure = NULL;
     Runtime__V1__RuntimeConfigRequest request = RUNTIME__V1__RUNTIME_CONFIG_REQUEST__INIT;
     cleanup_answer Runtime__V1__RuntimeConfigResponse *answer = call_runtime(
-        c, "RuntimeService/RuntimeConfig", &request, DESCRIPTOR(runtime_config), 10000, &failure);
+        c, "RuntimeService/RuntimeConfig", &request, DESCRIPTOR(runtime_config), CALL_TIMEOUT_MS, &failure);
     if (answer) {
         if (answer->linux)
             *driver = answer->linux->cgroup_driver == RUNTIME__V1__CGROUP_DRIVER__SYSTEMD ? "systemd" : "cgroupfs";
@@ -157,7 +158,7 @@ bool cri_cgroup_driver(const struct cri *c, const char **driver, struct error **
     Runtime__V1__StatusRequest all = RUNTIME__V1__STATUS_REQUEST__INIT;
     all.verbose = true;
     cleanup_answer Runtime__V1__StatusResponse *status =
-        call_runtime(c, "RuntimeService/Status", &all, DESCRIPTOR(status), 10000, err);
+        call_runtime(c, "RuntimeService/Status", &all, DESCRIPTOR(status), CALL_TIMEOUT_MS, err);
     if (status)
         *driver = driver_in_settings(map_get(status->info, status->n_info, "config"));
     return status != NULL;
@@ -175,7 +176,7 @@ bool cri_supports_cdi(const struct cri *c, bool *supported, struct error **err)
     Runtime__V1__StatusRequest all = RUNTIME__V1__STATUS_REQUEST__INIT;
     all.verbose = true;
     cleanup_answer Runtime__V1__StatusResponse *status =
-        call_runtime(c, "RuntimeService/Status", &all, DESCRIPTOR(status), 10000, err);
+        call_runtime(c, "RuntimeService/Status", &all, DESCRIPTOR(status), CALL_TIMEOUT_MS, err);
     const char *text = status ? map_get(status->info, status->n_info, "config") : NULL;
     cleanup_json cJSON *config = text ? json_parse(text, strlen(text), NULL) : NULL;
     *supported = json_bool(config, "enableCDI", strverscmp(number, "2") >= 0);
@@ -211,7 +212,7 @@ bool cri_status(const struct cri *c, char **runtime_not_ready, char **network_no
 {
     Runtime__V1__StatusRequest request = RUNTIME__V1__STATUS_REQUEST__INIT;
     cleanup_answer Runtime__V1__StatusResponse *answer =
-        call_runtime(c, "RuntimeService/Status", &request, DESCRIPTOR(status), 10000, err);
+        call_runtime(c, "RuntimeService/Status", &request, DESCRIPTOR(status), POLL_TIMEOUT_MS, err);
     if (!answer)
         return false;
     bool runtime = false, network = false;
@@ -436,7 +437,7 @@ bool cri_run_sandbox(const struct cri *c, cri_sandbox_config *config, const char
     if (handler)
         request.runtime_handler = (char *)handler;
     cleanup_answer Runtime__V1__RunPodSandboxResponse *answer = call_runtime(
-        c, "RuntimeService/RunPodSandbox", &request, DESCRIPTOR(run_pod_sandbox), 4 * 60000, err);
+        c, "RuntimeService/RunPodSandbox", &request, DESCRIPTOR(run_pod_sandbox), 2 * CALL_TIMEOUT_MS, err);
     if (!answer)
         return false;
     *id = mem_strdup(answer->pod_sandbox_id);
