@@ -319,9 +319,8 @@ static void remove_mirror(void *arg)
      * then. */
     cleanup_pod struct pod *p = pods_find(j->k, j->mirror->ns, j->mirror->name);
     bool wanted = p && p->is_static && !p->removed;
-    if (!wanted && !atomic_load(&j->k->stopping) && !delete_mirror(j->k, j->mirror, NULL) &&
-        j->tries++ < 20) {
-        pool_run_after(j->k->pool, backoff_delay(500, 16000, j->tries), remove_mirror, j);
+    if (!wanted && !atomic_load(&j->k->stopping) && !delete_mirror(j->k, j->mirror, NULL)) {
+        pool_run_after(j->k->pool, backoff_delay(500, 16000, ++j->tries), remove_mirror, j);
         return;
     }
     kube_object_unref(j->mirror);
