@@ -152,6 +152,7 @@ spec:
           readinessProbe:
             httpGet: {path: /ready, port: 8181}
             periodSeconds: 1
+            timeoutSeconds: 5 # a busy node must not lose its DNS server
           livenessProbe:
             httpGet: {path: /health, port: 8080}
             initialDelaySeconds: 5

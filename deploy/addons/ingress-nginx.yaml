@@ -203,10 +203,12 @@ spec:
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
             periodSeconds: 1
+            timeoutSeconds: 5 # a busy node must not lose its ingress controller
           livenessProbe:
             httpGet: {path: /healthz, port: metrics}
             initialDelaySeconds: 5
             periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 5
           resources:
             requests: {cpu: 50m, memory: 48Mi}
