@@ -295,10 +295,11 @@ export_credentials() {
     : >"$PKI/complete"
 }
 
-api_get() { curl -q -sSf --noproxy '*' --max-time "$((2 * $(patience)))" --cacert "$PKI/ca.crt" --cert "$PKI/admin.crt" --key "$PKI/admin.key" "https://127.0.0.1:6443$1"; }
+# The limit is as long as an apiserver waits for its store.
+api_get() { curl -q -sSf --noproxy '*' --max-time "$((10 * $(patience)))" --cacert "$PKI/ca.crt" --cert "$PKI/admin.crt" --key "$PKI/admin.key" "https://127.0.0.1:6443$1"; }
 wait_for_api() { see=$HOSTS_DIR/${CONTROL_PLANES[0]}/log/apiserver.log wait_for 30 "the API on https://127.0.0.1:6443" api_get /readyz; }
 
-# [see=FILE] wait_for SECONDS WHAT COMMAND...: until the command succeeds; else shows its error and the end of that log. All takes longer on machines that are emulated.
+# [see=FILE] wait_for SECONDS WHAT COMMAND...: until the command succeeds; else shows its error and the end of that log. SECONDS are multiplied by `patience`.
 wait_for() {
     local deadline=$((SECONDS + $1 * $(patience))) what=$2 tries=0
     shift 2
