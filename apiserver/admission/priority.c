@@ -29,7 +29,7 @@ bool priority_bootstrap(struct storage *storage, struct error **err)
     for (size_t i = 0; i < ARRAY_LEN(system_classes); i++) {
         struct error *why = NULL;
         cleanup_stored struct stored *have =
-            storage_get(storage, priority_class_resource(), "", system_classes[i].name, &why);
+            storage_seen(storage, priority_class_resource(), "", system_classes[i].name, &why);
         if (have)
             continue;
         if (why && why->code != 404) {

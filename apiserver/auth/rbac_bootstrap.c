@@ -263,6 +263,13 @@ static void collect_default_object(void *ctx, cJSON *object_taken)
     w->objects[w->count++] = object_taken;
 }
 
+static bool is_up_to_date(const struct stored *cached, cJSON *wanted)
+{
+    cleanup_json cJSON *current = json_parse(cached->json, cached->len, NULL);
+    cleanup_json cJSON *changed = current ? add_missing_defaults(wanted, current, cached, NULL) : NULL;
+    return current && !changed && !cached->stale;
+}
+
 static bool ensure_policy_object(struct storage *storage, cJSON *object, struct error **err)
 {
     const struct resource *r = resource_find_kind(GROUP, "v1", json_str(object, "kind"));
@@ -270,9 +277,9 @@ static bool ensure_policy_object(struct storage *storage, cJSON *object, struct 
                *name = json_str(object, "metadata.name");
     struct storage_update u = {.change = add_missing_defaults, .userdata = object};
     struct error *why = NULL;
-    /* The cache has just been loaded, so the store need not be asked for what it lacks. */
+    /* The cache has just been loaded, so the store need not be asked what exists. */
     cleanup_stored struct stored *cached = cache_get(storage_cache(storage, r), ns, name);
-    if (cached)
+    if (cached && !is_up_to_date(cached, object))
         stored_unref(storage_update(storage, r, ns, name, &u, &why));
     if (cached && !why)
         return true;

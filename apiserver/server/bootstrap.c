@@ -65,7 +65,7 @@ static bool create_if_missing(const struct resource *r, cJSON *object, const str
 
 static bool exists(const struct resource *r, const char *ns, const char *name)
 {
-    cleanup_stored struct stored *s = storage_get(self.storage, r, ns, name, NULL);
+    cleanup_stored struct stored *s = storage_seen(self.storage, r, ns, name, NULL);
     return s;
 }
 

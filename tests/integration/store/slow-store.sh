@@ -6,7 +6,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 MAPS=/api/v1/namespaces/default/configmaps
 
 start_proxy() { # what is slow, seconds
-    /usr/bin/python3 tests/integration/store/slow-store/proxy.py "$CP_DIR/pki" $((CP_PORT + 2)) "$CP_DIR/m0.sock" "$@" &
+    /usr/bin/python3 tests/integration/store/slow-store/proxy.py "$CP_DIR/pki" $((CP_PORT + 2)) "$CP_DIR/m0.sock" "$@" >"$CP_DIR/requests" &
     proxy=$!
     CP_PIDS+=("$proxy")
 }
@@ -35,4 +35,10 @@ slow_down /v3/kv/txn 3.2
 check "a write succeeds when it takes 3.2 s" eventually 10 create
 slow_down /v3/watch 2.5
 check "a write is read back when the watch takes 2.5 s to start" eventually 10 create_and_list
+
+slow_down /v3/kv/range 0
+control_plane_kill "${CP_APISERVER[0]}"
+control_plane_apiserver 0
+check "the apiserver restarts" eventually 20 is_ready
+check "a restart does not read the default roles one by one" test "$(wc -l <"$CP_DIR/requests")" -lt 100
 finish

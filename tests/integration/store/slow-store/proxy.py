@@ -1,4 +1,4 @@
-"""proxy.py PKI PORT SOCKET WHAT SECONDS: a TLS port for the store's socket. It delays each "handshake", or requests for the path WHAT."""
+"""proxy.py PKI PORT SOCKET WHAT SECONDS: a TLS port for the store's socket. It delays each "handshake", or delays and prints the path WHAT."""
 import contextlib
 import select
 import socket
@@ -20,6 +20,7 @@ def relay(accepted: socket.socket) -> None:
         store.connect(store_socket)
         while data := (source := select.select([client, store], [], [])[0][0]).recv(65536):
             if data.startswith(f"POST {what} ".encode()):
+                print(what, flush=True)
                 time.sleep(float(seconds))
             (store if source is client else client).sendall(data)
 
