@@ -20,6 +20,7 @@
 #include "common/base/sort.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/linux/service_notify.h"
 #include "common/program/component.h"
 #include "etcd-lite/base/no_fsync.h"
 #include "etcd-lite/disk/commit_mark.h"
@@ -244,6 +245,7 @@ static bool join(struct cluster *c, const struct cluster_options *o, struct erro
             if (j.answered)
                 break;
             log_warn("Waiting for a member to answer at the peer URLs in --initial-cluster");
+            service_notify_ready("Waiting for the other members"); /* the boot must go on */
             end = began + JOIN_MS;
         }
         found = join_ask(&o->tls, urls.urls, timeout_ms, on_join, &j, &e);
