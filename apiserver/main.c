@@ -357,8 +357,6 @@ static void probe_storage(void *storage)
 static bool run_apiserver(struct options *o, struct error **err)
 {
     validate_only |= o->validate_store || o->print_encryption;
-    if (validate_only)
-        o->audit.log_path = NULL; /* the running server has it open */
     if (!o->tls_cert &&
         !cert_dir_prepare(o->cert_dir, o->config.advertise_address, &o->tls_cert, &o->tls_key, err))
         return false;

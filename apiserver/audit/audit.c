@@ -12,6 +12,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/program/validate_only.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 
@@ -128,13 +129,15 @@ static bool start_log(const struct audit_options *o, struct error **err)
     }
     if (o->log_format && !strcmp(o->log_format, "legacy"))
         audit.backends[LOG].print = audit_print_legacy;
-    audit.log = audit_log_open(o, err);
+    /* During a check, the running server has the file open. */
+    if (!validate_only && !(audit.log = audit_log_open(o, err)))
+        return false;
     struct batcher_options batching = {.name = "the audit log",
                                        .max_bytes = LOG_BATCH_BYTES,
                                        .separator = "",
                                        .send = audit_log_write,
                                        .target = audit.log};
-    return audit.log && start_backend(&audit.backends[LOG], &o->log, batching, err);
+    return start_backend(&audit.backends[LOG], &o->log, batching, err);
 }
 
 static bool post_events(void *webhook, const struct buf *events, struct error **err)

@@ -86,7 +86,9 @@ static const char *flag_for_warnings(const struct component *component,
     if (same_text(component->name, "kubelet"))
         return "--preview=/";
     return settings_find_arg(machine->settings, component->extra_args,
-                             "feature-gates,runtime-config")
+                             "feature-gates,runtime-config,enable-admission-plugins,"
+                             "admission-control-config-file,audit-log-path,audit-policy-file,"
+                             "audit-webhook-config-file")
                ? "--validate-only"
                : "--version";
 }
@@ -95,8 +97,9 @@ void validation_list_ignored(const struct machine *machine, cJSON *messages)
 {
     for (const struct component *component = components; component->name; component++)
         if (component->extra_args && component_runs_on(component, machine) &&
-            cJSON_GetArraySize(json_path(machine->settings, component->extra_args)))
-            run_check(component, machine, flag_for_warnings(component, machine), messages, NULL);
+            cJSON_GetArraySize(json_path(machine->settings, component->extra_args)) &&
+            !run_check(component, machine, flag_for_warnings(component, machine), messages, NULL))
+            run_check(component, machine, "--version", messages, NULL); /* it needs no files */
 }
 
 /* Of the components that know the gates, only kube-proxy checks its flags without any certificate.

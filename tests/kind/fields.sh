@@ -6,15 +6,18 @@ node_port_on_localhost() { on_node curl -sS --max-time 3 http://127.0.0.1:30000/
 check_addresses_and_mounts() {
     mkdir -p "$WORK/data/patches" && echo mounted >"$WORK/data/file"
     echo 'systemReserved: {memory: 1Gi}' >"$WORK/data/patches/kubeletconfiguration+merge.yaml"
+    echo '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}' >"$WORK/data/policy.yaml"
     check "an address, a port, ranges, mounts and patches for the API and the nodes" up "
 networking: {apiServerAddress: 0.0.0.0, apiServerPort: 16443, podSubnet: 192.168.0.0/16, serviceSubnet: 10.0.0.0/27, dnsSearch: [corp.example]}
 runtimeConfig: {api/alpha: 'false', example.com/v1: 'true'}
-kubeadmConfigPatches: ['{kind: ClusterConfiguration, controllerManager: {extraArgs: {controllers: \"*,bootstrapsigner,tokencleaner,-ttl\"}}}']
+kubeadmConfigPatches: ['{kind: ClusterConfiguration, controllerManager: {extraArgs: {controllers: \"*,bootstrapsigner,tokencleaner,-ttl\"}},
+  apiServer: {extraArgs: {audit-log-path: \"-\", audit-policy-file: /data/policy.yaml}, extraVolumes: [{name: data, hostPath: /data, mountPath: /data}]}}']
 kubeadmConfigPatchesJSON6902:
   - {group: kubeadm.k8s.io, version: $KUBEADM_VERSION, kind: ClusterConfiguration, patch: '[{op: add, path: /apiServer/certSANs/-, value: api.example}]'}
 containerdConfigPatchesJSON6902: ['[{\"op\": \"add\", \"path\": \"/plugins/io.containerd.grpc.v1.cri/stream_idle_timeout\", \"value\": \"7h\"}]']
 nodes:
   - role: control-plane
+    extraMounts: [{hostPath: $WORK/data, containerPath: /data}]
     kubeadmConfigPatches: ['{kind: KubeletConfiguration, maxPods: 66, clusterDNS: [10.0.0.10, 10.0.0.11], topologyManagerPolicy: restricted}']
   - role: worker
     image: skiff.invalid/node:latest
@@ -42,6 +45,7 @@ nodes:
     comes_to "a UDP mapping leads to a hostPort" '^192.0.2.77$' dig +short +time=1 +tries=1 -p 15353 @127.0.0.1 name.example
     check_output "an API of runtimeConfig that Skiff lacks is named" 'runtime-config.*example.com/v1' ignored_settings
     check_output "and so is a field that the kubelet lacks" topologyManagerPolicy ignored_settings
+    check_lacks "auditing, which is on, is not named" Auditing ignored_settings
     remove_containers
 }
 
@@ -93,7 +97,9 @@ check_mistakes() {
         'kubeadmConfigPatches: ["{kind: ClusterConfiguration, apiServer: {extraArgs: {audit-log-path: /log, audit-policy-file: /no-such-policy}}}"]'
     check_fails "and so does a mistake in kube-proxy's configuration" 'kube-proxy would not start' create kind \
         'kubeadmConfigPatches: ["{kind: KubeProxyConfiguration, nodePortAddresses: [nonsense]}"]'
-    HTTPS_PROXY=socks5://192.0.2.1:1080 check "a cluster named n, behind a SOCKS proxy" create n '' || return
+    HTTPS_PROXY=socks5://192.0.2.1:1080 check "a cluster named n, behind a SOCKS proxy" create n \
+        'kubeadmConfigPatches: ["{kind: ClusterConfiguration, apiServer: {extraArgs: {audit-log-path: /log}}}"]' || return
+    check_output "an audit log without a policy is named" 'Auditing is off' ignored_settings
     check_output "containerd uses the proxy" '^HTTPS_PROXY=socks5' containerd_environment n-control-plane
     remove_containers
 }
