@@ -152,6 +152,11 @@ static const struct config_format format = {.program = "kubelet",
                                             .always = always,
                                             .caveats = caveats};
 
+const struct config_field *config_list_fields(void)
+{
+    return fields;
+}
+
 bool config_apply(const char *text, size_t len, const struct flag *flags, int argc, char **argv,
                   struct buf *strict, struct buf *others, struct error **err)
 {

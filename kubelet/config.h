@@ -1,7 +1,10 @@
 /* KubeletConfiguration files (--config): what they say in place of flags.
  * https://kubernetes.io/docs/reference/config-api/kubelet-config.v1beta1/ */
 #pragma once
-#include "common/program/component.h"
+#include "common/program/config_fields.h"
+
+/* The fields that have a flag, ended by a NULL path. */
+const struct config_field *config_list_fields(void);
 
 /* Sets the flags that the file has fields for, but for those that the command line gives. What it
  * says beyond that is logged. */

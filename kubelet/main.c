@@ -24,6 +24,7 @@
 #include "kubelet/certificate/client.h"
 #include "kubelet/certificate/serving.h"
 #include "kubelet/config.h"
+#include "kubelet/configz.h"
 #include "cri-client/rpc.h"
 #include "kubelet/cri/bundled_images.h"
 #include "kubelet/cri/trial_pod.h"
@@ -511,9 +512,12 @@ static void choose_cgroup_driver(struct kubelet *k)
     const char *driver, *flag = flags.cgroup_driver;
     if (!cri_cgroup_driver(&k->cri, &driver, &failure))
         log_warn("The runtime does not report its cgroup driver", "err", error_message(failure));
-    if (driver && strcmp(driver, flag) != 0)
+    if (driver && strcmp(driver, flag) != 0) {
         log_info("Using the runtime's cgroup driver", "driver", driver, "flag", flag);
-    if (strcmp(driver ? driver : flag, "systemd") == 0)
+        free(flags.cgroup_driver);
+        flags.cgroup_driver = mem_strdup(driver);
+    }
+    if (strcmp(flags.cgroup_driver, "systemd") == 0)
         cgroups_use_systemd(k->cgroups);
     cgroups_set_runtime(k->cgroups, k->runtime_name);
 }
@@ -585,10 +589,11 @@ static void renew_certificate(void *arg)
 
 static bool start_server(struct kubelet *k, struct kube_client *client, struct error **err)
 {
+    cleanup_free char *configz = configz_render(flag_table);
     struct server_options o = {flags.address,  (int)flags.port,  flags.cert_file,
                                flags.key_file, flags.client_ca, flags.anonymous_auth,
                                flags.node_logs, flags.node_log_queries,
-                               !flags.debugging_handlers, (int)flags.read_only_port};
+                               !flags.debugging_handlers, (int)flags.read_only_port, configz};
     cleanup_free char *cert = NULL, *key = NULL;
     if (!o.cert_file || !*o.cert_file) {
         if (!certificate_ensure(flags.cert_dir, k->node_name, k->node_ip, time_now_seconds(), &cert, &key, err))
@@ -896,7 +901,7 @@ int main(int argc, char **argv)
         log_error("Bad configuration", "err", error_message(err));
         return 2;
     }
-    zpages_start("kubelet", flag_table, "/healthz,/metrics,/pods,/stats");
+    zpages_start("kubelet", flag_table, "/configz,/healthz,/metrics,/pods,/stats");
     if (!features_configure(&err) || !tls_policy_validate(&err) || !run_kubelet(&err)) {
         if (flags.try_pod)
             fprintf(stderr, "%.*s\n", (int)strcspn(error_message(err), "\n"), error_message(err));

@@ -26,8 +26,7 @@ static struct {
 
 /* --- /flagz --- */
 
-/* As Go prints it: 500ms, 1m30s, 1h0m0s. */
-static void print_duration(long long ms, struct buf *out)
+void zpages_print_duration(long long ms, struct buf *out)
 {
     if (ms && ms < 1000) {
         buf_printf(out, "%lldms", ms);
@@ -47,7 +46,7 @@ static void print_value(const struct flag *flag, struct buf *out)
     } else if (flag->type == FLAG_INT) {
         buf_adds(out, log_int(*(int64_t *)flag->value));
     } else if (flag->type == FLAG_DURATION_MS) {
-        print_duration(*(int64_t *)flag->value, out);
+        zpages_print_duration(*(int64_t *)flag->value, out);
     } else {
         const char *text = *(char **)flag->value;
         bool is_list =

@@ -9,6 +9,8 @@ struct httpd_request;
 void zpages_start(const char *component, const struct flag *flags, const char *paths);
 /* Is this one of the two paths, and is its feature gate on? */
 bool zpages_has(const char *path);
+/* As Go prints it: 500ms, 1m30s, 1h0m0s. */
+void zpages_print_duration(long long ms, struct buf *out);
 
 struct zpage {
     int status;

@@ -341,6 +341,8 @@ static void serve_sockets(void *arg)
     sockets_serve(j->k, j->request, httpd_path(j->request) + strlen("/podSockets/"));
 }
 
+static char *configz; /* set before the server starts */
+
 static void serve_zpage(struct httpd_request *r)
 {
     struct zpage page = zpage_render(httpd_path(r), httpd_header(r, "Accept"));
@@ -366,6 +368,8 @@ static bool dispatch_debugging(struct kubelet *k, struct httpd_request *r)
         pool_run(answering, serve_sockets, mem_dup(&(struct asked){k, r}, sizeof(struct asked)));
     else if (reading_node_logs && (strcmp(path, "/logs") == 0 || strncmp(path, "/logs/", 6) == 0))
         pool_run(reading_node_logs, serve_node_logs, r);
+    else if (configz && strcmp(path, "/configz") == 0)
+        httpd_reply(r, 200, "application/json", configz, strlen(configz));
     else if (zpages_has(path))
         serve_zpage(r);
     else
@@ -499,6 +503,7 @@ struct httpd *server_start(struct kubelet *k, const struct server_options *o, st
     reading_node_logs = o->node_logs ? pool_new(4) : NULL;
     node_log_queries = o->node_log_queries;
     debugging_handlers = !o->no_debugging;
+    configz = mem_strdup(o->configz);
     if (o->read_only_port && !serve_read_only(k, o, err))
         return NULL;
     struct httpd_options options = {

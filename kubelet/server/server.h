@@ -11,8 +11,9 @@ struct server_options {
     const char *cert_file, *key_file, *client_ca_file;
     bool anonymous; /* who says nothing of themselves is system:anonymous, not refused */
     bool node_logs, node_log_queries;
-    bool no_debugging;  /* refuses logs, exec, attach and port-forward */
-    int read_only_port; /* serves all but those to anybody, over HTTP; 0: none */
+    bool no_debugging;   /* refuses logs, exec, attach and port-forward */
+    int read_only_port;  /* serves all but those to anybody, over HTTP; 0: none */
+    const char *configz; /* the page of that name, or NULL */
 };
 struct httpd;
 struct httpd *server_start(struct kubelet *k, const struct server_options *o, struct error **err);

@@ -215,6 +215,7 @@ check_output "serves pods without credentials" '"kind":"PodList"' read_only /pod
 check_output "and statistics" '"nodeName": ?"worker"' read_only /stats/summary
 check_output "and metrics" '^node_cpu_usage_seconds_total ' read_only /metrics/resource
 check_output "but not its flags" '^404 ' read_only /flagz
+check_output "nor its configuration" '^404 ' read_only /configz
 for path in /logs/ /containerLogs/a/b/c /exec/a/b/c /portForward/a/b; do
     check_output "but not $path" '^Debug endpoints are disabled' read_only $path
 done

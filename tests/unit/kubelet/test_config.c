@@ -1,6 +1,10 @@
 /* KubeletConfiguration files. */
 #include "common/base/mem.h"
+#include "common/json/json.h"
+#include "common/json/yaml.h"
+#include "common/program/features.h"
 #include "kubelet/config.h"
+#include "kubelet/configz.h"
 #include "tests/unit/suite.h"
 #include <check.h>
 #include <string.h>
@@ -163,6 +167,33 @@ START_TEST(wrong_documents)
 }
 END_TEST
 
+START_TEST(configz_reports_what_is_in_effect)
+{
+#define APPLIED                                                                                    \
+    "clusterDNS: [10.0.0.10, 'fd00::a']\npodPidsLimit: 0\nresolvConf: ''\n"                        \
+    "evictionHard: {memory.available: 200Mi, nodefs.available: '5%'}\n"                            \
+    "systemReserved: {cpu: 100m, memory: 1Gi}\n"                                                   \
+    "shutdownGracePeriodByPodPriority: [{priority: -1, shutdownGracePeriodSeconds: 90}]\n"         \
+    "registerWithTaints: [{key: a, value: b, effect: NoSchedule}, {key: c, effect: NoExecute}]\n"
+    const char *want = APPLIED "maxPods: 110\ntopologyManagerPolicy: none\n"
+                               "evictionPressureTransitionPeriod: 1m30s\n"
+                               "featureGates: {A: true, B: false}\n";
+    cleanup_buf struct buf strict = {0}, others = {0};
+    apply(HEAD APPLIED "maxPods: 7\ntopologyManagerPolicy: restricted\nsyncFrequency: 7s\n"
+                       "evictionPressureTransitionPeriod: 90s\nfeatureGates: {A: true, B: true}\n",
+          2, (char *[]){"kubelet", "--max-pods=110", NULL}, &strict, &others);
+    feature_flags.gates = mem_strdup("B=false");
+    cleanup_free char *text = configz_render(flags);
+    cleanup_json cJSON *page = json_parse(text, strlen(text), NULL);
+    cleanup_json cJSON *wanted = yaml_to_json(want, strlen(want), NULL);
+    ck_assert_ptr_nonnull(wanted);
+    const cJSON *field, *config = json_get(page, "kubeletconfig");
+    cJSON_ArrayForEach (field, wanted)
+        ck_assert_msg(json_equal(field, json_get(config, field->string)), "%s", field->string);
+    ck_assert_ptr_null(json_get(config, "syncFrequency"));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("kubelet configuration");
@@ -172,6 +203,7 @@ int main(void)
     tcase_add_test(t, zeros_are_defaults);
     tcase_add_test(t, fields_that_are_none);
     tcase_add_test(t, wrong_documents);
+    tcase_add_test(t, configz_reports_what_is_in_effect);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
