@@ -196,7 +196,11 @@ static bool install(const struct machine *machine,
         if (!wanted(component_named(pod->component), machine) && !tree_remove(stopped, NULL, err))
             return false;
     }
-    return true;
+    /* The kubelet would create the store's directory with the mode 755. */
+    const struct component *store = component_named("etcd-lite");
+    cleanup_free char *data =
+        wanted(store, machine) ? component_flag(store, machine, "data-dir") : NULL;
+    return !data || make_directories(data, 0700, err);
 }
 
 const struct service_manager static_pods_manager = {install, restart, stop, main_pid, log_hint};
