@@ -57,9 +57,12 @@ bool invocation_parse(const struct command *command, char **argv, struct invocat
         (struct invocation){cJSON_CreateArray(), cJSON_CreateObject(), cJSON_CreateObject(), argv};
     if (command->traits & COMMAND_PASSES_ARGS)
         return true;
+    bool has_more_options = true;
     for (char **word = argv + 1; *word; word++) {
-        if (**word != '-')
+        if (**word != '-' || !has_more_options)
             json_append_str(invocation->arguments, *word);
+        else if (same_text(*word, "--"))
+            has_more_options = false;
         else if (!take_option(command, &word, invocation, err))
             return false;
     }

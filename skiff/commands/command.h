@@ -51,7 +51,7 @@ struct command {
 /* clang-format on */
 
 /* Reads "--name=value", "--name value", switches and arguments in any order. "--help" is always
- * accepted. Clear the invocation in any case. */
+ * accepted. All words after "--" are arguments. Clear the invocation in any case. */
 bool invocation_parse(const struct command *command, char **argv, struct invocation *invocation,
                       struct error **err);
 void invocation_clear(struct invocation *invocation);

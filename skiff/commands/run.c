@@ -1,6 +1,7 @@
 #include <errno.h>
 #include "common/base/mem.h"
 #include "skiff/agent/duplicate.h"
+#include "skiff/base/process.h"
 #include "skiff/cluster/store_guard.h"
 #include "skiff/commands/command.h"
 #include "skiff/machine/revision.h"
@@ -8,14 +9,19 @@
 
 /* Installed programs do not run before `skiff upgrade` has tried them. Returns true if ours are the
  * ones to run. */
-static bool switch_to_applied_programs(const struct machine *machine, const char *name,
+static bool switch_to_applied_programs(const struct machine *machine, char **words,
                                        struct error **err)
 {
     cleanup_free char *root = revision_other_programs(machine->state);
     if (!root)
         return true;
     cleanup_free char *skiff = mem_printf("%s/bin/skiff", root);
-    execl(skiff, skiff, "run", name, (char *)NULL);
+    cleanup_json cJSON *command = cJSON_CreateArray();
+    json_append_str(command, skiff);
+    while (*words)
+        json_append_str(command, *words++);
+    cleanup_free const char **argv = process_argv_of(command);
+    execv(skiff, (char **)argv);
     error_set_errno(err, errno, "run %s", skiff);
     return false;
 }
@@ -30,22 +36,21 @@ static bool run(const struct invocation *invocation, struct error **err)
     else if (machine_load(&machine, err) &&
              (component == component_named("agent") || duplicate_refuse(&machine, err)) &&
              store_guard_wait(&machine, name, err) &&
-             switch_to_applied_programs(&machine, name, err))
-        component_exec(component, &machine, err);
+             switch_to_applied_programs(&machine, invocation->argv, err))
+        component_exec(component, &machine, invocation->arguments->child->next, err);
     return false;
 }
 
 const struct command command_run = {
     .name = "run",
-    .usage = "COMPONENT",
+    .usage = "COMPONENT [-- FLAG...]",
     .summary = "Run one component in the foreground",
-    .description =
-        "Runs a component with the flags that follow from the settings. The services use\n"
-        "this command.",
+    .description = "Runs a component with the flags that follow from the settings, and then those\n"
+                   "that are given. The services use this command.",
     .examples = "sudo systemctl stop skiff-kubelet && sudo skiff run kubelet",
     .subcommands =
         "etcd-lite apiserver controller-manager scheduler flow containerd kubelet kube-proxy agent",
     .arguments_min = 1,
-    .arguments_max = 1,
+    .arguments_max = -1,
     .run = run,
 };

@@ -1,3 +1,6 @@
+/* Writes the files that kubeadm leaves on a node: the configuration, the flags and the drop-in of
+ * the kubelet. It also checks the patches, and prepares the extra volumes of the static pods.
+ * All of this comes before `skiff init` or `skiff join`, which read these files. */
 #include "skiff/kubeadm/node_files.h"
 #include "common/api/serving_approval.h"
 #include "common/base/mem.h"
@@ -5,11 +8,13 @@
 #include "common/json/yaml.h"
 #include "skiff/base/files.h"
 #include "skiff/base/json_file.h"
+#include "skiff/base/tree.h"
 #include "skiff/machine/kind_node.h"
 #include "skiff/node/kubeadm_patches.h"
 #include "skiff/node/pod_manifest.h"
 
-#define KUBELET_PATCHES "kubeletconfiguration"
+#define KUBELET_PATCHES  "kubeletconfiguration"
+#define KUBELET_DROP_INS "/etc/systemd/system/kubelet.service.d"
 
 static bool ensure_source(const char *path, const char *type, struct error **err)
 {
@@ -98,7 +103,7 @@ static bool write_kubelet_config(const cJSON *config, struct error **err)
     return file_write(KIND_KUBELET_CONFIG, buf_str(&text), 0644, err);
 }
 
-/* A shell reads the file, and the value is then split at spaces, as systemd would split it. */
+/* Both systemd and a shell read the file, and the value is then split at spaces. */
 static bool write_kubelet_flags(const cJSON *config, const cJSON *flags, struct error **err)
 {
     cleanup_buf struct buf text = {0};
@@ -121,6 +126,25 @@ static bool write_kubelet_flags(const cJSON *config, const cJSON *flags, struct 
     return file_write(KIND_KUBELET_FLAGS, buf_str(&text), 0644, err);
 }
 
+/* The user may have mounted one, or edited that of a prepared cluster. */
+static bool write_kubelet_drop_in(struct error **err)
+{
+    const char *path = KUBELET_DROP_INS "/10-kubeadm.conf";
+    cleanup_free char *text = mem_printf(
+        "# To apply an edit, run `systemctl daemon-reload` and `systemctl restart kubelet`.\n"
+        "[Service]\n"
+        "Environment=\"KUBELET_KUBECONFIG_ARGS=--kubeconfig=" KUBELET_KUBECONFIG "\"\n"
+        "Environment=\"KUBELET_CONFIG_ARGS=--config=" KIND_KUBELET_CONFIG "\"\n"
+        "EnvironmentFile=-" KIND_KUBELET_FLAGS "\n"
+        "EnvironmentFile=-" KIND_KUBELET_DEFAULTS "\n"
+        "ExecStart=\n"
+        "ExecStart=%s/skiff run kubelet -- $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS "
+        "$KUBELET_KUBEADM_ARGS $KUBELET_EXTRA_ARGS\n",
+        paths_programs());
+    return tree_has_entry(path) || tree_is_mount_point(KUBELET_DROP_INS) ||
+           file_write(path, text, 0644, err);
+}
+
 bool kubeadm_write_node_files(cJSON *plan, const cJSON *shared_kubelet, struct error **err)
 {
     const char *patches = json_str(plan, "pods.patches");
@@ -128,7 +152,7 @@ bool kubeadm_write_node_files(cJSON *plan, const cJSON *shared_kubelet, struct e
         !prepare_volumes(json_path(plan, "pods.components"), err))
         return false;
     cleanup_json cJSON *config = kubelet_config(plan, shared_kubelet, err);
-    return config && write_kubelet_config(config, err) &&
+    return config && write_kubelet_config(config, err) && write_kubelet_drop_in(err) &&
            write_kubelet_flags(config, json_get(plan, "kubeletFlags"), err) &&
            json_file_write(KIND_PODS_FILE, json_get(plan, "pods"), err);
 }

@@ -12,8 +12,9 @@
 /* All that it has translated (kubeadm/translate.h). */
 #define KIND_PLAN_FILE "/kind/skiff-plan.json"
 
-#define KIND_KUBELET_CONFIG KUBELET_DIR "/config.yaml"
-#define KIND_KUBELET_FLAGS  KUBELET_DIR "/kubeadm-flags.env"
+#define KIND_KUBELET_CONFIG   KUBELET_DIR "/config.yaml"
+#define KIND_KUBELET_FLAGS    KUBELET_DIR "/kubeadm-flags.env"
+#define KIND_KUBELET_DEFAULTS "/etc/default/kubelet"
 
 /* This image holds only links into the node's /usr, which its pods mount at this path. */
 #define NODE_PROGRAMS_IMAGE "skiff.local/node-programs:1"

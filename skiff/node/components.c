@@ -138,10 +138,12 @@ static void drop_own_flag(cJSON *own, const char *name)
 }
 
 /* kubeadm's files decide on a kind node, and a flag would override the configuration file. */
-static void add_kubeadm_kubelet_flags(cJSON *own, cJSON *words)
+static void add_kubeadm_kubelet_flags(bool reads_files, cJSON *own, cJSON *words)
 {
-    add_words_of_variable(KIND_KUBELET_FLAGS, "KUBELET_KUBEADM_ARGS", words);
-    add_words_of_variable("/etc/default/kubelet", "KUBELET_EXTRA_ARGS", words);
+    if (reads_files) {
+        add_words_of_variable(KIND_KUBELET_FLAGS, "KUBELET_KUBEADM_ARGS", words);
+        add_words_of_variable(KIND_KUBELET_DEFAULTS, "KUBELET_EXTRA_ARGS", words);
+    }
     const char *const in_config[] = {"address", "cgroup-driver", "cluster-dns", "cluster-domain",
                                      "pod-manifest-path"};
     for (size_t i = 0; i < ARRAY_LEN(in_config); i++)
@@ -155,12 +157,12 @@ static void add_kubeadm_kubelet_flags(cJSON *own, cJSON *words)
 
 /* Appends the user's flags, and removes those of the same names from `own`. */
 static void add_extra_flags(const struct component *component, const struct machine *machine,
-                            cJSON *own, cJSON *words)
+                            const cJSON *given, cJSON *own, cJSON *words)
 {
     const cJSON *item;
-    if (!component->extra_args)
-        return;
-    cJSON_ArrayForEach (item, json_path(machine->settings, component->extra_args)) {
+    const cJSON *settings =
+        component->extra_args ? json_path(machine->settings, component->extra_args) : NULL;
+    cJSON_ArrayForEach (item, settings) {
         const char *name = item->string ? item->string : json_str(item, "name");
         const cJSON *value = item->string ? item : json_get(item, "value");
         if (same_text(name, "listen-metrics-urls") && json_get(own, name) &&
@@ -172,12 +174,17 @@ static void add_extra_flags(const struct component *component, const struct mach
         drop_own_flag(own, name);
         add_flag(words, name, value);
     }
+    /* On a kind node, both the settings and the drop-in name the kubelet's configuration. */
+    for (item = given; item; item = item->next)
+        if (!text_after(item->valuestring, "--config=") || !json_has_str(words, item->valuestring))
+            json_append_str(words, item->valuestring);
     if (is(component, "kubelet") && kind_node_is_this_machine())
-        add_kubeadm_kubelet_flags(own, words);
+        add_kubeadm_kubelet_flags(!given, own, words);
     add_flags_of_env_file(component, words);
 }
 
-cJSON *component_command(const struct component *component, const struct machine *machine)
+static cJSON *build_command(const struct component *component, const struct machine *machine,
+                            const cJSON *given)
 {
     cleanup_json cJSON *flags = cJSON_CreateObject();
     cleanup_json cJSON *extra = cJSON_CreateArray();
@@ -187,7 +194,7 @@ cJSON *component_command(const struct component *component, const struct machine
     if (reports_steps(component) && !is(component, "apiserver") &&
         settings_bool(machine->settings, "addons.flow"))
         json_set_str(flags, "flow", "true");
-    add_extra_flags(component, machine, flags, extra);
+    add_extra_flags(component, machine, given, flags, extra);
     cJSON *command = cJSON_CreateArray();
     json_append_str(command, program);
     if (is(component, "agent"))
@@ -200,6 +207,11 @@ cJSON *component_command(const struct component *component, const struct machine
     cJSON_ArrayForEach (item, extra)
         json_append_str(command, item->valuestring);
     return command;
+}
+
+cJSON *component_command(const struct component *component, const struct machine *machine)
+{
+    return build_command(component, machine, NULL);
 }
 
 char *component_flag(const struct component *component, const struct machine *machine,
@@ -247,7 +259,7 @@ static uint64_t hash_named_files(uint64_t hash, const struct component *componen
 {
     cleanup_json cJSON *own = cJSON_CreateObject();
     cleanup_json cJSON *words = cJSON_CreateArray();
-    add_extra_flags(component, machine, own, words);
+    add_extra_flags(component, machine, NULL, own, words);
     const cJSON *word;
     cJSON_ArrayForEach (word, words) {
         cleanup_free char *flag = settings_usual_flag_name(word->valuestring);
@@ -352,8 +364,12 @@ static bool prepare_containerd(const struct machine *machine, struct error **err
 }
 
 void component_exec(const struct component *component, const struct machine *machine,
-                    struct error **err)
+                    const cJSON *given, struct error **err)
 {
+    if (given) { /* the fingerprint must be the same outside the service */
+        unsetenv("KUBELET_KUBEADM_ARGS");
+        unsetenv("KUBELET_EXTRA_ARGS");
+    }
     if (one_of(component->name, "containerd,kubelet") &&
         (!node_disks_require(machine, err) || !pod_settings_claim(machine, err)))
         return; /* the service manager tries again */
@@ -368,7 +384,7 @@ void component_exec(const struct component *component, const struct machine *mac
     limit_thread_caches(component);
     if (component_is_confined(component, machine))
         request_confinement(component, machine);
-    cleanup_json cJSON *command = component_command(component, machine);
+    cleanup_json cJSON *command = build_command(component, machine, given);
     cleanup_free const char **argv = process_argv_of(command);
     execv(argv[0], (char **)argv);
     error_set_errno(err, errno, "run %s", argv[0]);

@@ -39,6 +39,8 @@ char *component_flag(const struct component *component, const struct machine *ma
 char *component_fingerprint(const struct component *component, const struct machine *machine);
 /* The variables that the component gets, as a new map. The fingerprint is among them. */
 cJSON *component_environment(const struct component *component, const struct machine *machine);
-/* Prepares the machine and replaces this process with the component. Returns only on failure. */
+/* Prepares the machine and replaces this process with the component. Returns only on failure.
+ * `given` is NULL, or a flag in an array; it and those after it are added to the command line. For
+ * the kubelet of a kind node, they replace the flags in kubeadm's files, which systemd has read. */
 void component_exec(const struct component *component, const struct machine *machine,
-                    struct error **err);
+                    const cJSON *given, struct error **err);

@@ -75,7 +75,31 @@ check_node_tools() {
     check_output "crictl sees the control plane" 'Running +kube-apiserver' on_node crictl ps
 }
 
-check_cluster_objects() { check_control_plane_pods && check_skiff_commands && check_network_pods && check_volumes && check_node_tools; }
+kubelet_config() { kubectl get --raw "/api/v1/nodes/$NODE/proxy/configz" | jq -c ".kubeletconfig | $1"; }
+configz_status() { fetch -k -o /dev/null -w '%{http_code}' ${1:+-H "Authorization: Bearer $(kubectl create token "$1")"} "https://$(address_of "$NODE"):10250/configz"; }
+kubelet_pid() { on_node systemctl show --value --property MainPID kubelet; }
+
+check_kubelet_configuration() {
+    local pid
+    check_output "only root can enter the store's directory" '^700$' on_node stat -c %a /var/lib/etcd
+    check_equal "/configz has values of the file, of flags and of defaults" '[["10.96.0.10"],"/etc/kubernetes/pki/ca.crt",110,"Webhook"]' \
+        "$(kubelet_config '[.clusterDNS, .authentication.x509.clientCAFile, .maxPods, .authorization.mode]')"
+    { kubectl create serviceaccount auditor && kubectl create clusterrole auditor --verb=get --resource=nodes/configz &&
+        kubectl create clusterrolebinding auditor --clusterrole=auditor --serviceaccount=default:auditor &&
+        eventually 20 kubectl auth can-i get nodes --subresource=configz --as=system:serviceaccount:default:auditor; } >/dev/null
+    check_equal "/configz needs the permission nodes/configz" '401 403 200' "$(configz_status) $(configz_status default) $(configz_status auditor)"
+    check "kubeadm's drop-in takes edits" on_node sed -i -e 's/config.yaml/& --max-pods=71/; /^ExecStart=./s/$/ --pod-max-pids 7200/' \
+        -e '$a Environment="KUBELET_EXTRA_ARGS=--cluster-dns=10.96.0.10,10.96.0.73"' /etc/systemd/system/kubelet.service.d/10-kubeadm.conf || return
+    on_node sh -c 'sed -i "s/--node-ip/--node-status-max-images=74 &/" /var/lib/kubelet/kubeadm-flags.env && systemctl daemon-reload && systemctl restart kubelet'
+    comes_to "each edit reaches the kubelet once" '^.71,7200,2,74.$' kubelet_config '[.maxPods, .podPidsLimit, (.clusterDNS | length), .nodeStatusMaxImages]'
+    pid=$(kubelet_pid)
+    check "skiff upgrade accepts the edited drop-in" on_node skiff upgrade
+    check_output "and leaves the kubelet running" "^$pid\$" kubelet_pid
+}
+
+check_cluster_objects() {
+    check_control_plane_pods && check_skiff_commands && check_network_pods && check_volumes && check_node_tools && check_kubelet_configuration
+}
 
 step_objects() {
     check "a cluster without a configuration" up '' --wait 2m || return
