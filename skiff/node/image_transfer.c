@@ -7,6 +7,7 @@
 #include "skiff/base/process.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/image_archive.h"
+#include "skiff/node/image_rebuild.h"
 #include "skiff/node/inventory.h"
 #include "skiff/node/runtime.h"
 #include "skiff/node/services.h"
@@ -21,26 +22,29 @@ static char *archive_path(const cJSON *settings, const char *suffix)
     return mem_printf("%s/skiff-moved-images.tar%s", root_of(settings), suffix);
 }
 
-/* Appends the images whose content is complete. CRI adds the names "sha256:ID" by itself. */
-static bool append_image_names(const char *socket, const char *skipped, cJSON *command, int *count,
-                               struct error **err)
+/* Appends the images whose content is complete to the command, and maps those that are only
+ * unpacked to their digests. CRI adds the names "sha256:ID" by itself. */
+static bool list_images(const struct machine *machine, const char *skipped, cJSON *command,
+                        cJSON *unpacked, struct error **err)
 {
+    cleanup_free char *socket = containerd_socket(machine);
     cleanup_buf struct buf listing = {0};
-    if (!process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "check"),
+    if (!process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "check",
+                          "--snapshotter", runtime_current_snapshotter(machine)),
                      -1, &listing, err))
         return false;
     for (char *rest = listing.data, *line; (line = strsep(&rest, "\n"));) {
-        char name[512], status[16];
-        if (sscanf(line, "%511s %*s %*s %15s", name, status) != 2 || !strchr(name, '/') ||
+        char name[512], digest[160], status[16];
+        if (sscanf(line, "%511s %*s %159s %15s", name, digest, status) != 3 || !strchr(name, '/') ||
             one_of(name, skipped))
             continue;
-        if (same_text(status, "complete")) {
+        if (same_text(status, "complete"))
             json_append_str(command, name);
-            ++*count;
-        } else if (same_text(status, "incomplete")) {
+        else if (same_text(status, "incomplete") && strstr(line, " true"))
+            json_map_set_str(unpacked, name, digest);
+        else if (one_of(status, "incomplete,unavailable"))
             console_warn("the image %s is incomplete, so it must be pulled or imported again",
                          name);
-        }
     }
     return true;
 }
@@ -56,11 +60,13 @@ bool image_transfer_export(const struct machine *machine, const char *path, cons
     if (runtime_version_of("ctr") >= 2000) /* as in images.c */
         json_append_str(command, "--local");
     json_append_str(command, path);
-    int count = 0;
-    if (!append_image_names(socket, skipped, command, &count, err))
+    int words = cJSON_GetArraySize(command);
+    cleanup_json cJSON *unpacked = cJSON_CreateObject();
+    if (!list_images(machine, skipped, command, unpacked, err))
         return false;
     cleanup_free const char **argv = process_argv_of(command);
-    return count == 0 || process_run(argv, -1, NULL, err);
+    return (cJSON_GetArraySize(command) == words || process_run(argv, -1, NULL, err)) &&
+           (!unpacked->child || image_rebuild_append(machine, unpacked, path, err));
 }
 
 bool image_transfer_save(const struct machine *from, const struct machine *to, struct error **err)
@@ -102,6 +108,8 @@ void image_transfer_discard(const cJSON *settings)
 {
     cleanup_free char *partial = archive_path(settings, ".new");
     cleanup_free char *archive = archive_path(settings, "");
+    cleanup_free char *part = archive_path(settings, ".new" IMAGE_REBUILD_SUFFIX);
+    unlink(part);
     unlink(partial);
     unlink(archive);
 }

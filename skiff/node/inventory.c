@@ -185,7 +185,7 @@ void inventory_add_files(const struct machine *machine, struct deletion *plan)
 {
     const char *images = "{" CONTAINERD_PLUGINS
                          ",skifftrial??????,tmpmounts,skiff-synced-layers,skiff-imported-archives,"
-                         "skiff-moved-images.tar{,.new}}";
+                         "skiff-moved-images.tar{,.new,.new.part}}";
     cleanup_free char *root = directory_in_use("root", "containerd.root");
     cleanup_free char *networks = directory_in_use("conf_dir", "containerd.cniConfigDirectory");
     protect_user_data(machine, plan);
