@@ -12,6 +12,7 @@
 #include "skiff/base/files.h"
 #include "skiff/base/json_file.h"
 #include "skiff/base/network.h"
+#include "skiff/base/process.h"
 #include "skiff/cluster/api.h"
 #include "skiff/cluster/backup_config.h"
 #include "skiff/cluster/store.h"
@@ -112,6 +113,19 @@ static bool lacks_data(const struct machine *machine)
 static const struct step step_restore_objects = {"Restore the prepared cluster", restore_objects,
                                                  lacks_data};
 
+static bool restore_volumes(struct machine *machine, struct error **err)
+{
+    (void)machine;
+    cleanup_buf struct buf warnings = {0};
+    bool ok = process_run(ARGV("/usr/local/lib/skiff-node/unpack-volumes"), -1, &warnings, err);
+    if (ok && warnings.len) /* such as an attribute that this file system does not support */
+        console_warn("%.2000s", warnings.data);
+    return ok;
+}
+/* It comes before the objects, so it is never repeated once a pod may have written to a volume. */
+static const struct step step_restore_volumes = {"Restore the prepared volumes", restore_volumes,
+                                                 lacks_data};
+
 static bool import_images(struct machine *machine, struct error **err)
 {
     cleanup_close int archive = open(PREPARED_IMAGES, O_RDONLY | O_CLOEXEC);
@@ -161,8 +175,9 @@ static bool set_up(const struct invocation *invocation, struct machine *machine,
         return false;
     printf("Setting up a copy of a prepared cluster as %s at %s.\n", machine_name(machine),
            machine_address(machine));
-    /* Flags may name files that only the first step brings back. */
-    return steps_run(STEPS(&step_restore_objects), machine, invocation, err) &&
+    /* Flags may name files that only the first steps bring back. */
+    return steps_run(STEPS(&step_restore_volumes, &step_restore_objects), machine, invocation,
+                     err) &&
            validation_check_flags(machine, false, err) &&
            steps_run(STEPS(&step_sign_certificates, &step_install_services, &step_start_runtime,
                            &step_import_images, &step_start_control_plane, &step_start_node,

@@ -1,6 +1,6 @@
 /* A node image that holds a prepared cluster. It is the files of a running node, without those that
- * make it that machine, and a directory with a backup and the container images. It brings its own
- * programs, so only the release that wrote this directory reads it. */
+ * make it that machine, and a directory with a backup, the volumes and the container images. It
+ * brings its own programs, so only the release that wrote this directory reads it. */
 #pragma once
 #include "skiff/machine/machine.h"
 

@@ -4,6 +4,7 @@ PREPARED=skiff.invalid/prepared
 
 # A database with a claim, a pod that only this node can run, and a webhook that would refuse to create either again.
 prepare_cluster() { # container, node
+    fill_volumes "$1" || return
     docker exec -i "$1" ctr --namespace k8s.io images import - <build/images/busybox.tar && kubectl label node "$2" disk=fast &&
         kubectl create secret generic password --from-literal=PASSWORD=secret && kubectl create service clusterip db --tcp=80 &&
         eventually 20 kubectl get serviceaccount default && kubectl create -f - <<END || return
@@ -25,12 +26,42 @@ END
 END
 }
 
+# The directories of both provisioners, and one of a PersistentVolume.
+VOLUMES=(/var/local-path-provisioner/odd /var/lib/skiff/volumes/odd '/srv/own [1]')
+in_node_files() { (cd "/proc/$(docker inspect --format '{{.State.Pid}}' "$1")/root" && "${@:2}"); }
+describe_volumes() { in_node_files "$1" python3 "$PWD/tests/kind/volume_files.py" describe "${VOLUMES[@]#/}" opt/.wh.outside; }
+
+fill_volumes() { # container
+    in_node_files "$1" python3 "$PWD/tests/kind/volume_files.py" create "${VOLUMES[@]#/}" opt/.wh.outside && kubectl create -f - <<<"{apiVersion: v1,
+        kind: PersistentVolume, metadata: {name: own}, spec: {capacity: {storage: 1Mi}, accessModes: [ReadWriteOnce], hostPath: {path: '${VOLUMES[2]}/'}}}"
+}
+
+# containerd downloads no layer of web:1, which it has from busybox. The upper layer of web:2 is left only as a snapshot.
+pull_images() { # container
+    start_local_registry "$1" && docker run --name upper "$BUSYBOX" sh -c 'echo upper >/layer && rm /bin/wget' &&
+        docker commit upper localhost:5001/web:2 && docker push localhost:5001/web:2 && docker exec "$1" bash -ec '
+            export CONTAINERD_NAMESPACE=k8s.io
+            crictl pull localhost:5001/web:1; crictl pull localhost:5001/web:2
+            read -r _ _ manifest _ < <(ctr images list | grep web:2)
+            ctr content delete "$(ctr content get "$manifest" | jq -r ".layers[-1].digest")"' && docker rm --force upper kind-registry
+}
+
+describe_image() { docker exec "$1" crictl inspecti localhost:5001/web:1 | jq -c '.status | [.id, (.repoTags + .repoDigests | map(select(test("web"))) | sort)]'; }
+
+check_pulled_images() { # container, its original
+    check_equal "  a pulled image has its ID and its names" "$(describe_image "$2")" "$(describe_image "$1")"
+    kubectl --namespace kube-public run pulled --restart=Never --image-pull-policy=Never \
+        --image="$(docker inspect --format '{{index .RepoDigests 0}}' localhost:5001/web:2)" -- sh -c 'test ! -e /bin/wget && cat /layer' >/dev/null
+    comes_to "  an image whose layer was only unpacked runs by its digest" '^upper$' kubectl --namespace kube-public logs pulled
+}
+
 save_image() { docker exec "$1" skiff backup --image $PREPARED | docker load; }
 read_row() { docker exec "$1" kubectl exec client -- timeout 5 wget -qO- http://db/row; }
 paused_tasks() { docker exec "$1" ctr --namespace k8s.io tasks list | grep -c PAUSED; }
 
 check_copy() { # container, its original
     check_equal "  its pods are ready at once" 'true true' "$(kubectl get pods -o 'jsonpath={..containerStatuses[*].ready}')"
+    check_equal "  the volumes' files are as they were" "$(describe_volumes "$2" || echo failed)" "$(describe_volumes "$1")"
     comes_to "  with their volume, DNS and Services" '^saved$' read_row "$1"
     check_output "  and their Secret" '^secret$' kubectl exec db-0 -- sh -c 'echo changed >/data/row && echo "$PASSWORD"'
     comes_to "  the original is unaffected" '^saved$' read_row "$2"
@@ -46,6 +77,7 @@ networking: {podSubnet: 10.77.0.0/16, serviceSubnet: 10.78.0.0/16}
 kubeadmConfigPatches: ["kind: ClusterConfiguration\nkubernetesVersion: v1.35.0\napiServer: {extraArgs: {event-ttl: 7h}}"]
 END
     )" --image skiff.invalid/node:v1.34.0 && check "is prepared" prepare_cluster first-control-plane{,} || return
+    check "and pulls images" pull_images first-control-plane || return
     kubectl annotate storageclass standard storageclass.kubernetes.io/is-default-class=false --overwrite >/dev/null
     docker exec first-control-plane bash -c 'setsid skiff backup --image killed >/dev/null & until [ -e /var/lib/skiff-node/image/node.tar ] || ((SECONDS > 120)); do sleep 0.02; done
         kill -KILL $(pgrep -P "$(pgrep -P $!)" -x tar) $(pgrep -P $!) $!' 2>/dev/null
@@ -57,11 +89,15 @@ END
     check_output "  it has the original's flags" event-ttl=7h docker exec second-control-plane cat /etc/kubernetes/manifests/kube-apiserver.yaml
     comes_to "  and its version" '^v1.35.0$' kubectl get nodes -o 'jsonpath={..kubeletVersion}'
     check_lacks "  kind has not reset its StorageClass" default kubectl get storageclass
+    check_output "  only root can enter its store's directory" '^700$' docker exec second-control-plane stat -c %a /var/lib/etcd
+    check_pulled_images {second,first}-control-plane
     check_copy {second,first}-control-plane
     delete first
     check "a copy can be saved again" save_image second-control-plane
     delete second
-    check "  and started" kind create cluster --image $PREPARED --name third
+    mkdir "$WORK/mounted" && echo mine >"$WORK/mounted/file"
+    check "  and started" create third "nodes: [{role: control-plane, extraMounts: [{hostPath: $WORK/mounted, containerPath: ${VOLUMES[0]}}]}]" --image $PREPARED
+    check_equal "  a directory that is mounted over a volume is untouched" 'file mine' "$(ls -A "$WORK/mounted") $(<"$WORK/mounted/file")"
     comes_to "  with its data" '^changed$' read_row third-control-plane
     delete third
     check_fails "another subnet is refused" 'needs networking.podSubnet to be 10.77' create other 'networking: {podSubnet: 10.79.0.0/16}' --image $PREPARED
