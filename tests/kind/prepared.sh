@@ -117,6 +117,9 @@ step_prepared-docker() {
     check "one command makes an image" save_image first && check "docker run starts a copy" run_alone second $PREPARED 6444 || return
     check_copy second first
     check "  neither takes the other for a problem" eventually 30 sh -c 'docker exec first skiff status && docker exec second skiff status'
-    docker rm --force --volumes first second >/dev/null
+    docker kill second >/dev/null && docker run --detach --name third --privileged --volumes-from second $PREPARED init >/dev/null
+    check_output "a new container with the copy's /var keeps the data there" '^changed$' eventually_output 60 '^changed$' read_row third
+    check_equal "  and has the volumes elsewhere as they were saved" "$(describe_volumes first || echo failed)" "$(describe_volumes third)"
+    docker rm --force --volumes first second third >/dev/null
     check_fails "kind is refused" 'made with `docker run' kind create cluster --image $PREPARED
 }
