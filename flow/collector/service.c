@@ -1,3 +1,6 @@
+/* The collector as a program: its flags, its start, and a thread for upkeep. That thread asks the
+ * local member of the store for a sign of life, and the API for the other collectors, to which
+ * steps are relayed. */
 #include "flow/collector/service.h"
 #include <limits.h>
 #include "common/program/validate_only.h"
