@@ -3,6 +3,7 @@
 # stall and clocks jump. See tests/chaos/cluster/README.md. The logs stay in build/chaos/ after a failure, or with KEEP=1.
 #   FAULTS="power clock"   injects only these faults
 #   SABOTAGE=1             breaks each rule on purpose, and passes if the checks notice
+#   SLOW=1                 with a slow network, slow disks and slow processors, and a cold start before the faults
 #   INSTALLER=1            instead, builds clusters and cuts the power during each of skiff's commands
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh

@@ -2,6 +2,7 @@
 import functools
 import http.client
 import json
+import os
 import socket
 import ssl
 from typing import Any, Iterator
@@ -10,6 +11,7 @@ Object = dict[str, Any]
 SERVERS = ["10.89.0.11", "10.89.0.12", "10.89.0.13"]
 PKI = "build/cluster/pki"
 NETWORK_ERRORS = (OSError, http.client.HTTPException, json.JSONDecodeError)
+TIME_SCALE = 5 if os.environ.get("SLOW") else 1  # for the time-outs of all clients
 UNKNOWN = 0  # the status of a request that may or may not have had its effect
 
 
@@ -41,7 +43,7 @@ class Client:
 
     def __init__(self, server: int = 0, timeout: float = 3) -> None:
         self.server = server % len(SERVERS)
-        self.timeout = timeout
+        self.timeout = timeout * TIME_SCALE
         self.connection: http.client.HTTPSConnection | None = None
 
     def move_on(self) -> None:

@@ -54,7 +54,7 @@ def leftovers(worker: Host, all_pods: list[Object]) -> Iterator[str]:
 
 
 def fetch(host: Host, port: int, path: str) -> str:
-    connection = http.client.HTTPConnection(host.address, port, timeout=3)
+    connection = http.client.HTTPConnection(host.address, port, timeout=3 * api.TIME_SCALE)
     try:
         connection.request("GET", path)
         return connection.getresponse().read().decode(errors="replace")

@@ -9,7 +9,7 @@ import psycopg2
 
 import checks
 import report
-from api import Client, Object, Unavailable, name_of, revision
+from api import TIME_SCALE, Client, Object, Unavailable, name_of, revision
 from hosts import WORKERS
 
 LEDGER = "/api/v1/namespaces/ledger/configmaps"
@@ -81,6 +81,7 @@ class Writer:
     def verify(self, stored: list[str]) -> None:
         report_all("api-write", checks.lost_writes(self.created, stored))
         report_all("api-write", checks.undone_deletions(self.deleted, stored))
+        self.client.move_on()  # The apiserver may have closed the idle connection.
         self.read()
 
 
@@ -129,7 +130,7 @@ class Database:
 
     def connect(self, port: int) -> "psycopg2.extensions.connection":
         connection = psycopg2.connect(host=random.choice(WORKERS).address, port=port, user="postgres", password=self.password, sslmode="disable",
-                                      connect_timeout=5, tcp_user_timeout=5000, keepalives_idle=2, keepalives_interval=1)
+                                      connect_timeout=5 * TIME_SCALE, tcp_user_timeout=5000 * TIME_SCALE, keepalives_idle=2, keepalives_interval=1)
         connection.autocommit = True
         return connection
 

@@ -15,6 +15,8 @@ import hosts
 import installer
 import report
 import scenarios
+import slowness
+from api import TIME_SCALE
 from load import Load
 
 RULES = {
@@ -33,10 +35,11 @@ INSTALLER_RULES = {
     "stall": "stalled disks restart nothing in a cluster with one control plane",
     "test": "the test itself works",
 }
+SLOW_RULES = {rule: text for rule, text in RULES.items() if rule != "stall"} | {"slow": "a slow cluster makes progress, and restarts nothing"}
 SABOTAGED_RULES = ["api-write", "postgresql-write", "watch", "job-index", "identity", "convergence"]
 PROGRESS = ["API writes", "PostgreSQL writes", "watch events", "StatefulSet containers"]
 CONVERGE_EVERY_SECONDS = 300
-CONVERGE_SECONDS = int(os.environ.get("CONVERGE_SECONDS", "420"))  # A container's restart delay can reach five minutes.
+CONVERGE_SECONDS = int(os.environ.get("CONVERGE_SECONDS", 420 * TIME_SCALE))  # A container's restart delay can reach five minutes.
 KUBECTL = ["build/tools/kubectl", "--kubeconfig", "build/cluster/admin.kubeconfig", "--request-timeout=20s"]
 
 
@@ -94,6 +97,7 @@ def run(options: argparse.Namespace) -> None:
         start_cluster(options.output)
         installer.run(options.seconds, options.seed, options.output)
         return
+    flushes = slowness.Flushes() if options.slow else None
     start_cluster(options.output, [*KUBECTL, "apply", "-f", "tests/chaos/cluster/load.yaml"], ["deploy/example", "postgresql"])
     load = Load(options.seed, options.output)
     hosts.wait_for("the first row in PostgreSQL", lambda: load.database.acknowledged)
@@ -102,6 +106,12 @@ def run(options: argparse.Namespace) -> None:
     if options.sabotage:
         scenarios.sabotage(load)
         load.converge(1)
+        return
+    if flushes:
+        scenarios.slow_down(load, flushes, CONVERGE_SECONDS)
+        scenarios.start_cold(load, CONVERGE_SECONDS)
+        check_store_logs()
+        run_faults(load, options)
         return
     if "stall" in options.faults:
         scenarios.stall_all_disks()
@@ -115,7 +125,7 @@ def run(options: argparse.Namespace) -> None:
 
 
 def print_verdict(options: argparse.Namespace) -> bool:
-    rules = INSTALLER_RULES if options.installer else RULES
+    rules = INSTALLER_RULES if options.installer else SLOW_RULES if options.slow else RULES
     for name in ["interrupted commands"] if options.installer else PROGRESS:
         if not report.counts[name]:
             report.violation("test", f"there were no {name}")
@@ -140,6 +150,7 @@ def main() -> int:
     parser.add_argument("--faults", default=os.environ.get("FAULTS") or " ".join(faults.FAULTS))
     parser.add_argument("--sabotage", action="store_true", default=bool(os.environ.get("SABOTAGE")))
     parser.add_argument("--installer", action="store_true", default=bool(os.environ.get("INSTALLER")))
+    parser.set_defaults(slow=bool(os.environ.get("SLOW")))
     options = parser.parse_args()
     if unknown := set(options.faults.split()) - set(faults.FAULTS):
         parser.error(f"there is no fault {' or '.join(sorted(unknown))}; there are: {' '.join(faults.FAULTS)}")

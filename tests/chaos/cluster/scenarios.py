@@ -8,11 +8,12 @@ from typing import Callable, TypeVar
 import faults
 import hosts
 import report
-from api import Client, Unavailable, name_of, revision
+import slowness
+from api import TIME_SCALE, Client, Unavailable, name_of, revision
 from hosts import HOSTS, WORKERS
-from ledger import LEDGER, PRIMARY_PORT
+from ledger import LEDGER, PRIMARY_PORT, REPLICA_PORT
 from load import Load
-from workloads import JOBS, PODS
+from workloads import JOBS, PODS, WEB
 
 T = TypeVar("T")
 
@@ -32,7 +33,7 @@ def running(client: Client) -> set[str]:
     programs = faults.CONTROL_PLANE_PROGRAMS + ["kubelet", "containerd", "kube-proxy"]
     found = {f"{program} on {host.name} with pid {pid}" for host in HOSTS for program in programs for pid in host.processes(program)}
     for pod in client.items("/api/v1/pods"):
-        restarts = [container["restartCount"] for container in pod["status"]["containerStatuses"]]
+        restarts = [container["restartCount"] for container in pod["status"].get("containerStatuses", [])]
         found.add(f"pod {name_of(pod)} with UID {pod['metadata']['uid']} and {restarts} restarts")
     return found
 
@@ -42,7 +43,7 @@ def wait_for_writes(load: Load) -> float:
     began = time.monotonic()
     counts = [len(writer.changes) for writer in load.writers]
     # The first success may be of a request that was committed earlier.
-    hosts.wait_for("API writes", lambda: all(len(writer.changes) > count + 1 for writer, count in zip(load.writers, counts)))
+    hosts.wait_for("API writes", lambda: all(len(writer.changes) > count + 1 for writer, count in zip(load.writers, counts)), 30 * TIME_SCALE)
     return time.monotonic() - began
 
 
@@ -89,6 +90,35 @@ def delete_interfaces() -> None:
     """The pods that lose their interfaces must get new ones for the cluster to converge."""
     report.say(f"delete all pods' interfaces on {WORKERS[1].name}")
     WORKERS[1].run("bash", "-c", "ip -brief link show master cni0 | cut -d@ -f1 | xargs -n 1 ip link delete")
+
+
+def require_progress(load: Load, replicas: int, seconds: float) -> None:
+    """Clients must write, and a Deployment must get a new pod, for which every component is needed."""
+    try:
+        report.say(f"all writers had succeeded twice after {wait_for_writes(load):.0f} s")
+        retry(lambda: Client().call("PATCH", WEB, {"spec": {"replicas": replicas}}))
+        load.converge(seconds)
+        rows = len(load.database.acknowledged)
+        hosts.wait_for("a row in PostgreSQL", lambda: len(load.database.acknowledged) > rows)
+    except TimeoutError as error:
+        report.violation("slow", str(error))
+
+
+def slow_down(load: Load, flushes: slowness.Flushes, seconds: float) -> None:
+    for port in (PRIMARY_PORT, REPLICA_PORT):  # After a crash, PostgreSQL would flush a thousand files one by one.
+        with load.database.cursor(port) as cursor:
+            cursor.execute("ALTER SYSTEM SET recovery_init_sync_method = syncfs")
+    before = retry(lambda: running(Client()))
+    slowness.slow_down(flushes)
+    require_progress(load, 4, seconds)
+    for gone in sorted(before - retry(lambda: running(Client()))):
+        report.violation("slow", f"{gone} did not survive the slowness")
+
+
+def start_cold(load: Load, seconds: float) -> None:
+    with faults.without_power(HOSTS):
+        report.say("all hosts have lost power, and start again")
+    require_progress(load, 5, seconds)
 
 
 def sabotage(load: Load) -> None:
