@@ -19,11 +19,12 @@ if [ -z "${CHAOS_DIR:-}" ]; then
     mkdir -p "$CHAOS_DIR"
     # A rebuild or an edit while the test runs must not change it.
     cp "${ETCD_LITE:-$BUILD_DIR/bin/etcd-lite}" "$CHAOS_DIR/etcd-lite"
-    cp "$BUILD_DIR/bin/store-workload" "$BUILD_DIR/bin/store-checker" tests/chaos/etcd-lite.sh "$CHAOS_DIR"
+    cp "$BUILD_DIR/bin/store-workload" "$BUILD_DIR/bin/store-checker" tests/chaos/etcd-lite.sh tests/tools/delay-link "$CHAOS_DIR"
+    gcc -D_GNU_SOURCE -shared -fPIC -o "$CHAOS_DIR/preload.so" tests/integration/store/stalled-disk/preload.c || exit 1
     export CHAOS_DIR
     unshare --mount --pid --net --fork --kill-child --mount-proc --propagation private bash "$CHAOS_DIR/etcd-lite.sh" "$seconds" "$seed" &
     inner=$!
-    trap 'kill -KILL $inner 2>/dev/null; rm -f "$CHAOS_DIR"/{etcd-lite,etcd-lite.sh,store-workload,store-checker}' EXIT
+    trap 'kill -KILL $inner 2>/dev/null; rm -f "$CHAOS_DIR"/{etcd-lite,etcd-lite.sh,store-workload,store-checker,delay-link,preload.so}' EXIT
     trap 'exit 130' INT TERM HUP
     wait $inner
     status=$?
@@ -79,6 +80,7 @@ certificates 2>/dev/null
 
 # --- members ---
 run_member() { # MEMBER DATA_DIR LOG: in the foreground
+    export SLOW_FILE=$WORK/slow LD_PRELOAD=$CHAOS_DIR/preload.so ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0
     exec ip netns exec "skiff-chaos-$1" "$CHAOS_DIR/etcd-lite" --name "m$1" --data-dir "$2" \
         --initial-cluster "m1=https://10.91.0.1:2380,m2=https://10.91.0.2:2380,m3=https://10.91.0.3:2380" \
         --listen-client-urls "http://10.91.0.$1:2379" --advertise-client-urls "http://10.91.0.$1:2379" \
@@ -90,6 +92,7 @@ start() { # MEMBER...
     for i in "$@"; do
         run_member "$i" "disk$i/data" "$CHAOS_DIR/m$i.log" &
         pid[$i]=$!
+        echo $! >"pid$i"
     done
 }
 running() { kill -0 "${pid[$1]}" 2>/dev/null; }
@@ -225,6 +228,53 @@ fault_slow() {
     net $v tc qdisc del dev eth0 root
     mend $v
 }
+throttle() { # MEMBER: it runs for a tenth of the time
+    local p
+    while [ -e slow ]; do
+        read -r p <"pid$1"
+        kill -STOP "$p"
+        sleep 0.09
+        kill -CONT "$p"
+        sleep 0.01
+    done 2>/dev/null
+}
+slow_down() {
+    local i
+    delays=() throttles=()
+    touch slow
+    for i in 1 2 3; do
+        "$CHAOS_DIR/delay-link" "port-$i" 200 50 >"delay$i" &
+        delays+=($!)
+        eventually 10 grep -q ready "delay$i" || fail "member $i's packets are delayed"
+        throttle $i &
+        throttles+=($!)
+    done
+}
+speed_up() {
+    rm slow delay?
+    kill "${delays[@]}"
+    wait "${delays[@]}" "${throttles[@]}"
+}
+# Two rounds without an error. A grant goes through the log, but adds no revision to the history.
+makes_progress() { # MEMBER...
+    local i
+    for i in "$@" "$@"; do
+        LIMIT=30 ask "$i" lease/grant '{"TTL":"1"}' | grep -q '"ID"' || return
+        LIMIT=30 ask "$i" kv/range '{"key":"YQ=="}' | grep -q '"revision"' || return
+    done
+}
+fault_crawl() {
+    what="all networks, disks and processors are slow"
+    slow_down
+    check "members that become slow write and read" eventually 40 makes_progress 1 2 3
+    victim; local v=$REPLY
+    kill_9 "$v"
+    check "slow members write and read without member $v" eventually 40 makes_progress $((v % 3 + 1))
+    kill_9 1 2 3
+    start 1 2 3
+    check "slow members write and read after all were killed" eventually 40 makes_progress 1 2 3
+    speed_up
+}
 fault_disk() {
     victim; local v=$REPLY
     what="member $v's disk is full"
@@ -351,10 +401,17 @@ flip() { # FILE OFFSET: all bits of one byte
 printf '{"compare":[{"target":"VERSION","key":"eA==","version":"1"}],"success":[{"request_put":{"key":"eA==","value":"%s"}}]}' \
     "$(head -c 900000 /dev/zero | tr '\0' x | base64 -w0)" >large
 
-read -ra FAULTS <<<"${FAULTS:-kill away pause power halves oneway link flapping slow disk torn tail middle ruin}" # FAULTS="disk kill" tries these only
+long_faults=
+[ "$RUN_SECONDS" -lt 300 ] || long_faults=crawl
+read -ra FAULTS <<<"${FAULTS:-kill away pause power halves oneway link flapping slow disk torn tail middle ruin $long_faults}" # FAULTS="disk kill" tries these only
 
 # --- the run ---
+[[ ${FAULTS[*]} != *crawl* ]] || slow_down
 start 1 2 3
+if [ -e slow ]; then
+    check "slow members form a cluster, write and read" eventually 40 makes_progress 1 2 3
+    speed_up
+fi
 check "three members start" eventually 15 all_healthy || { cat "$CHAOS_DIR"/m?.log; finish; exit 1; }
 history=$CHAOS_DIR/history.jsonl
 ip netns exec skiff-chaos-client "$CHAOS_DIR/store-workload" --seed "$2" --history "$history" \
