@@ -10,7 +10,6 @@ report=$("$simulation" --seed "$seed" --schedules "$schedules")
 echo "$report"
 check_output "all schedules pass (to see one: $simulation --trace --seed N)" "^$schedules schedules, 0 failed" echo "$report"
 check_lacks "they include every kind of event" '(^|, )0 ' echo "${report%simulated seconds*}"
-check_output "a lease that was reported gone does not return with a new leader" '^1 schedules, 0 failed' "$simulation" --seed 73537
 check_output "slow clusters make progress (to see one: $simulation --slow --trace --seed N)" '^[0-9]+ schedules, 0 failed' \
     "$simulation" --slow --seed "$seed" --schedules $((schedules / 20 + 1))
 

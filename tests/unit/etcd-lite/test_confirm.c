@@ -1,4 +1,4 @@
-/* A follower's linearizable reads, with the test in the leader's place. */
+/* A follower's linearizable reads, with the test in the leader's place, and lease renewals. */
 #include <check.h>
 #include "tests/unit/suite.h"
 #define peers_send send_to_test
@@ -43,11 +43,26 @@ START_TEST(asks_again_when_the_answer_is_lost)
 }
 END_TEST
 
+START_TEST(an_expired_lease_is_reported_gone_only_once_it_is_revoked)
+{
+    static struct server s;
+    s.state.leases = lessor_new();
+    struct lease *expired = lessor_grant(s.state.leases, 7, 2, server_now_ms() - 3000);
+    struct op renewal = {.kind = OP_LEASE, .lease = 7, .renew = true};
+    ck_assert(!answer_lease(&s, &renewal));
+    lessor_remove(s.state.leases, expired);
+    ck_assert(answer_lease(&s, &renewal));
+    ck_assert_int_eq(renewal.ttl, -1);
+    lessor_free(s.state.leases);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("confirm");
     TCase *t = tcase_create("all");
     tcase_add_test(t, asks_again_when_the_answer_is_lost);
+    tcase_add_test(t, an_expired_lease_is_reported_gone_only_once_it_is_revoked);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
