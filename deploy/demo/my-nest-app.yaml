@@ -65,14 +65,14 @@ spec:
             requests:
               cpu: 50m
               memory: 64Mi
-            limits:
-              cpu: "1"
+            limits: # none for CPU: with cgroup v1, one above that of the node's own container keeps the pod from starting
               memory: 256Mi
           readinessProbe:
             httpGet:
               path: /healthz
               port: http
             periodSeconds: 2
+            timeoutSeconds: 5 # a busy node must not lose its copy
             failureThreshold: 3
           livenessProbe:
             httpGet:
