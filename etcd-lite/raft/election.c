@@ -8,10 +8,8 @@
 #include "common/base/log.h"
 #include "etcd-lite/raft/consensus_internal.h"
 
-#define PRE_VOTE_MS 50
-#define YIELD_EXTRA_MS                                                                             \
-    1500                     /* for a rival to write its term and vote to a disk of unknown speed  \
-                              */
+#define PRE_VOTE_MS    50
+#define YIELD_EXTRA_MS 1500  /* for a rival to write its vote to a disk of unknown speed */
 #define MAX_FACTOR     32    /* of the setting; it bounds how long a dead leader goes unnoticed */
 #define CALM_MS        10000 /* of prompt messages, after which a raised timeout is halved */
 #define MAX_STEP_MS    (4 * (raft_time)CONSENSUS_TICK_MS)

@@ -44,7 +44,13 @@ static int count_send(struct raft_io *io, struct raft_io_send *req, const struct
         store_metric_record_peer(STORE_PEER_SENT_BYTES, m->server_id, (double)raft_message_size(m));
     else
         store_metric_record_peer(STORE_PEER_SEND_FAILURES, m->server_id, 1);
-    return c->backend.send(io, req, m, cb);
+    /* libraft sends requests to the configured address and replies to the advertised one, and drops
+     * its connection and queue whenever they alternate. The transport finds a member by its ID. */
+    struct raft_message addressed = *m;
+    const char *configured = consensus_find(c, m->server_id).address;
+    if (configured)
+        addressed.server_address = configured;
+    return c->backend.send(io, req, &addressed, cb);
 }
 
 /* libraft's own timer cannot be changed later, so it runs slowly beside consensus_tick(). */

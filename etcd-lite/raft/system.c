@@ -7,8 +7,8 @@
 #include "etcd-lite/raft/log_files.h"
 #include "etcd-lite/raft/raft_metadata.h"
 
-#define RECONNECT_MS                                                                               \
-    50 /* after a failed attempt; a member that starts empty listens only briefly */
+/* After a failed attempt. It is short because a member that starts empty listens only briefly. */
+#define RECONNECT_MS 50
 
 static int adapter_init(struct raft_uv_transport *adapter, raft_id id, const char *address)
 {

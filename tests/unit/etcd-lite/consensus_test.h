@@ -34,7 +34,9 @@ static struct world {
     struct member members[MEMBERS]; /* the last one is no initial voter */
     int64_t now_ms, delay_ms;       /* the delay is that of each message */
     unsigned seed;
-    unsigned long trace; /* a checksum of all messages and their times */
+    bool all_moved;          /* they advertise other addresses than the configuration has */
+    unsigned sent_elsewhere; /* messages to such an address */
+    unsigned long trace;     /* a checksum of all messages and their times */
 } world;
 
 static void push(struct item **queue, uint64_t from, const void *bytes, size_t len)
@@ -77,7 +79,7 @@ static bool is_connected(void *data, uint64_t id)
 static bool send_message(void *data, uint64_t to, const char *address, const void *message,
                          size_t len)
 {
-    (void)address;
+    world.sent_elsewhere += strcmp(address, addresses[to]) != 0;
     world.trace = crc32_z(world.trace + (unsigned long)world.now_ms, message, len);
     if (is_connected(data, to))
         push(&world.members[to - 1].inbox, ((struct member *)data)->id, message, len);
@@ -219,7 +221,8 @@ static void step_member(struct member *m)
 {
     while (m->inbox && m->inbox->due_ms <= world.now_ms && draw(m) % 8) {
         cleanup_free struct item *in = pop(&m->inbox);
-        consensus_deliver(m->raft, in->from, addresses[in->from], in->bytes, in->len);
+        consensus_deliver(m->raft, in->from, world.all_moved ? "moved" : addresses[in->from],
+                          in->bytes, in->len);
     }
     while (m->unwritten && !m->disk_stalls && draw(m) % 4) {
         cleanup_free struct item *record = pop(&m->unwritten);

@@ -246,6 +246,17 @@ START_TEST(a_slow_member_is_promoted_under_steady_writes)
 }
 END_TEST
 
+/* libraft reconnects whenever a member's address differs from that of the last message. */
+START_TEST(requests_and_replies_to_a_moved_member_have_one_address)
+{
+    begin_world(0);
+    world.all_moved = true;
+    await_leader();
+    ck_assert_uint_eq(world.sent_elsewhere, 0);
+    end_world();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("consensus");
@@ -261,6 +272,7 @@ int main(void)
     tcase_add_loop_test(t, a_long_absence_does_not_slow_the_election, 0, SEEDS);
     tcase_add_loop_test(t, a_leader_that_is_gone_is_replaced_before_the_timeout, 0, SEEDS);
     tcase_add_loop_test(t, a_slow_member_is_promoted_under_steady_writes, 0, SEEDS);
+    tcase_add_test(t, requests_and_replies_to_a_moved_member_have_one_address);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
