@@ -174,6 +174,16 @@ static bool start_control_plane(struct machine *machine, struct error **err)
 const struct step step_start_control_plane = {"Start the control plane", start_control_plane,
                                               machine_is_control_plane};
 
+/* For work that is usually refused for good if it fails. The time counts from the first failure,
+ * because on a slow machine one attempt may take all of it. */
+static bool retry_briefly(bool (*attempt)(void *machine, struct error **err),
+                          struct machine *machine, struct error **err)
+{
+    cleanup_error struct error *first = NULL;
+    return attempt(machine, &first) ||
+           wait_until(machine_timeout_ms(machine) / 8, attempt, machine, err);
+}
+
 /* The store may be electing a leader, or the apiserver may not have made its namespaces yet. */
 static bool try_bootstrap_objects(void *machine, struct error **err)
 {
@@ -185,7 +195,7 @@ static bool try_bootstrap_objects(void *machine, struct error **err)
 
 static bool apply_bootstrap_objects(struct machine *machine, struct error **err)
 {
-    return wait_until(machine_timeout_ms(machine) / 8, try_bootstrap_objects, machine, err);
+    return retry_briefly(try_bootstrap_objects, machine, err);
 }
 const struct step step_apply_bootstrap_objects = {
     "Publish cluster-info and the settings", apply_bootstrap_objects, machine_is_control_plane};
@@ -268,7 +278,7 @@ static bool try_addons(void *machine, struct error **err)
 static bool apply_addons(struct machine *machine, struct error **err)
 {
     struct error *failure = NULL;
-    bool ok = wait_until(machine_timeout_ms(machine) / 8, try_addons, machine, &failure);
+    bool ok = retry_briefly(try_addons, machine, &failure);
     if (error_is(failure, NAMESPACE_IS_TERMINATING)) {
         console_warn("%s; run `skiff upgrade` when it is gone", failure->message);
         ok = true;
