@@ -21,7 +21,7 @@
 #define STATUS_TIMEOUT_MS  500
 #define STATUS_MAX_MS      2000  /* a slower leader is no better than a follower */
 #define LONG_TRY_MS        20000 /* when the caller has a minute: large answers */
-#define LINE_MAX           ((size_t)512 * 1024 * 1024)
+#define WATCH_LINE_MAX     ((size_t)512 * 1024 * 1024)
 #define IDLE_MAX           32 /* as many as there are workers to ask */
 #define IDLE_MS            10000
 #define JSON_HEADER        "Content-Type: application/json\r\n"
@@ -325,7 +325,7 @@ static bool on_watch_data(void *userdata, const char *p, size_t len)
             return false;
         rest = newline + 1;
     }
-    if (w->line.len + (size_t)(end - rest) > LINE_MAX)
+    if (w->line.len + (size_t)(end - rest) > WATCH_LINE_MAX)
         return false;
     if (rest < end)
         buf_add(&w->line, rest, (size_t)(end - rest));
