@@ -67,6 +67,16 @@ step_three-nodes() {
     remove_three
 }
 
+check_store_that_cannot_start() {
+    local node
+    docker exec skiff-3 sh -c 'echo damaged >/var/lib/etcd-lite/data/member/identity.json'
+    for node in skiff-{1,2}; do docker exec $node systemctl stop skiff-etcd-lite; done
+    compose_three up --detach --force-recreate --timeout 0 skiff-3
+    check "a new container whose store cannot start alone waits" eventually 100 has_logged skiff-3 'Waiting for the API'
+    for node in skiff-{1,2}; do docker exec $node systemctl start skiff-etcd-lite; done
+    check_whole "when the others have repaired it"
+}
+
 # Five minutes alone are longer than any step of `skiff upgrade` waits.
 step_three-restarts() {
     local node
@@ -84,6 +94,8 @@ step_three-restarts() {
     check "a new container outlasts the timeout of its upgrade" eventually 100 has_logged skiff-3 'no-quorum'
     check "  and the others join it" compose_three up --wait
     check_whole "in new containers"
+
+    check_store_that_cannot_start
 
     docker exec skiff-2 sh -c 'echo "noSuchSetting: 1" >>/etc/kubernetes/skiff.yaml'
     check "a new container starts despite a mistake in skiff.yaml" compose_three up --wait --force-recreate --timeout 0 skiff-2
