@@ -115,7 +115,9 @@ static bool receive_and_send(struct httpd_connection *c)
     struct http2_session *s = c->http2;
     if (!receive_frames(c))
         return false;
-    if (httpd_peer_must_reconnect(&c->peer))
+    /* Only with a response: on an idle connection, GOAWAY could cross the next request, and not
+     * every client repeats that. */
+    if (s->exchange_count && httpd_peer_must_reconnect(&c->peer))
         start_draining(s);
     http2_run_ready(s);
     if (!send_frames(c))

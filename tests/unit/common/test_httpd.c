@@ -1097,6 +1097,7 @@ END_TEST
 
 #include "tests/unit/common/http2_tests.h"
 #include "tests/unit/common/httpd_rules_tests.h"
+#include "tests/unit/common/http2_frame_tests.h"
 
 static void add_common(TCase *t)
 {
@@ -1150,6 +1151,7 @@ int main(void)
     tcase_add_test(t, test_client_certificates);
     add_shared_rules(t);
     add_http2(t);
+    tcase_add_test(t, test_idle_client_is_not_asked_to_reconnect);
     suite_add_tcase(s, t);
     t = tcase_create("start");
     tcase_add_checked_fixture(t, NULL, teardown);
