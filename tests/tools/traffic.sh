@@ -19,7 +19,7 @@ start() { # name, the client's arguments...
     local name=$1
     shift
     : >"$work/$name" # not what an earlier one of this name said
-    on worker-1 sh -c "echo \$\$ >$work/$name.pid; exec $work/traffic $*" >"$work/$name" 2>&1 &
+    on worker-1 sh -c "echo \$\$ >$work/$name.pid; PATIENCE=$PATIENCE exec $work/traffic $*" >"$work/$name" 2>&1 &
     clients+=("$name")
     check "there is traffic: $name" eventually 20 grep -qx 'under way' "$work/$name"
 }

@@ -4,6 +4,7 @@
  *       new      the same with a new connection each time
  *       http     GET / of HOST by a new connection each time, answered by 200
  *       dns      kubernetes.default.svc.cluster.local by UDP, a socket each time
+ * The variable PATIENCE multiplies the time for an answer on a connection.
  * Each failure is a line: milliseconds since the start, the server that the connection had, what
  * happened. "under way" is written after the first 20 requests. SIGTERM ends it; the last line is
  *   requests=N failures=N span_ms=N     from the first failure's start to the last one's end */
@@ -26,7 +27,7 @@
 
 static const char *kind, *host = "";
 static struct addrinfo *address;
-static int interval_ms;
+static int interval_ms, patience = 1;
 static volatile bool stopping;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static long requests, failures, first_ms = -1, last_ms, began_ms;
@@ -61,7 +62,7 @@ static int open_socket(int type)
 {
     int fd = socket(address->ai_family, type | SOCK_CLOEXEC, 0);
     struct timeval limit = {.tv_sec = TIMEOUT_S};
-    struct timeval answer_limit = {.tv_sec = type == SOCK_STREAM ? ANSWER_S : TIMEOUT_S};
+    struct timeval answer_limit = {.tv_sec = type == SOCK_STREAM ? ANSWER_S * patience : TIMEOUT_S};
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &answer_limit, sizeof(answer_limit));
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
     if (connect(fd, address->ai_addr, address->ai_addrlen) == 0)
@@ -168,7 +169,9 @@ int main(int argc, char **argv)
     interval_ms = atoi(argv[5]);
     if (argc > 6)
         host = argv[6];
-    if (count < 1 || count > 64)
+    if (getenv("PATIENCE"))
+        patience = atoi(getenv("PATIENCE"));
+    if (count < 1 || count > 64 || patience < 1)
         return 2;
     sigset_t set;
     sigemptyset(&set);
