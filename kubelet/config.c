@@ -68,6 +68,7 @@ static const struct config_field fields[] = {
     {"reservedSystemCPUs", "reserved-cpus", CONFIG_TEXT, false},
     {"resolvConf", "resolv-conf", CONFIG_TEXT, true},
     {"rotateCertificates", "rotate-certificates", CONFIG_BOOL, true},
+    {"runtimeRequestTimeout", "runtime-request-timeout", CONFIG_DURATION, false},
     {"seccompDefault", "seccomp-default", CONFIG_BOOL, true},
     {"serializeImagePulls", "serialize-image-pulls", CONFIG_BOOL, true},
     {"serverTLSBootstrap", "rotate-server-certificates", CONFIG_BOOL, true},
@@ -105,7 +106,7 @@ static const char unused[] =
     " oomScoreAdj podCIDR podLogsDir"
     " protectKernelDefaults qosReserved"
     " registryBurst registryPullQPS reservedMemory"
-    " runOnce runtimeRequestTimeout"
+    " runOnce"
     " showHiddenMetricsForVersion singleProcessOOMKill"
     " staticPodURL staticPodURLHeader streamingConnectionIdleTimeout syncFrequency systemCgroups"
     " systemReservedCgroup tlsCurvePreferences"

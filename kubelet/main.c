@@ -72,7 +72,7 @@ static struct {
     bool rotate_certificates, rotate_server_certificates;
     bool anonymous_auth, register_node, seccomp_default;
     int64_t images_max, pods_per_core;
-    int64_t volume_stats_ms;
+    int64_t volume_stats_ms, runtime_timeout_ms;
     int64_t port, read_only_port, healthz_port, max_pods, pod_max_pids, status_update_ms, status_report_ms, lease_seconds;
     struct eviction_flags eviction;
     struct eviction_options evict;
@@ -116,6 +116,8 @@ static const struct flag flag_table[] = {
      "Save the pods and their Secrets under --root-dir, and start them if the API is unreachable"},
     {"container-runtime-endpoint", FLAG_STRING, &flags.runtime,
      "CRI socket of the container runtime"},
+    {"runtime-request-timeout", FLAG_DURATION_MS, &flags.runtime_timeout_ms,
+     "Time limit for requests to the container runtime, except pulls, exec and streams; twice as long for creating a sandbox"},
     {"root-dir", FLAG_STRING, &flags.root_dir, "Directory for volumes and other files of pods"},
     {"address", FLAG_STRING, &flags.address, "IP address for the kubelet's API"},
     {"port", FLAG_INT, &flags.port, "Port for the kubelet's API"},
@@ -277,7 +279,7 @@ static const struct flag flag_table[] = {
      "authorization-webhook-cache-authorized-ttl,authorization-webhook-cache-unauthorized-ttl,"
      "container-runtime,event-burst,event-qps,file-check-frequency,kube-api-burst,"
      "kube-api-content-type,kube-api-qps,kubelet-cgroups,max-open-files,oom-score-adj,registry-burst,"
-     "registry-qps,runtime-cgroups,runtime-request-timeout,sync-frequency,system-cgroups,"
+     "registry-qps,runtime-cgroups,sync-frequency,system-cgroups,"
      "application-metrics-count-limit,boot-id-file,container-hints,containerd,containerd-namespace,"
      "cpu-cfs-quota-period,cpu-manager-policy-options,cpu-manager-reconcile-period,enforce-node-allocatable,"
      "event-storage-age-limit,event-storage-event-limit,experimental-mounter-path,global-housekeeping-interval,"
@@ -419,8 +421,12 @@ static bool check_feature_settings(struct error **err)
     return false;
 }
 
+enum { DEFAULT_RUNTIME_TIMEOUT_MS = 120000 }; /* as in Kubernetes */
+
 static bool check_flags(struct error **err)
 {
+    if (flags.runtime_timeout_ms <= 0) /* as in a configuration file */
+        flags.runtime_timeout_ms = DEFAULT_RUNTIME_TIMEOUT_MS;
     if (!one_of(flags.wait_for_policy, "auto,true,false")) {
         error_setf(err, "--wait-for-network-policy must be auto, true or false");
         return false;
@@ -662,7 +668,7 @@ static bool check_reservations(struct kubelet *k, struct error **err)
 static bool try_pod(struct kubelet *k, struct error **err)
 {
     cleanup_free char *version = NULL;
-    k->cri = cri_over_rpc(rpc_client_new(flags.runtime));
+    k->cri = cri_over_rpc(rpc_client_new(flags.runtime), flags.runtime_timeout_ms);
     if (!cri_version(&k->cri, &k->runtime_name, &version, err))
         return false;
     k->cgroups = cgroups_new("/sys/fs/cgroup", flags.cgroup_root);
@@ -748,7 +754,7 @@ static bool run_kubelet(struct error **err)
     k.volumes.csi = csi_new(
         &(struct csi_options){k.root_dir, k.node_name, &k.api, k.objects, local_volumes_changed, &k, k.dra_drivers});
     struct rpc_client *runtime = rpc_client_new(flags.runtime);
-    k.cri = cri_over_rpc(runtime);
+    k.cri = cri_over_rpc(runtime, flags.runtime_timeout_ms);
 
     struct node_config node = {
         .labels = flags.labels,
@@ -877,6 +883,7 @@ int main(int argc, char **argv)
     flags.status_report_ms = 300000;
     flags.lease_seconds = 40;
     flags.volume_stats_ms = 60000;
+    flags.runtime_timeout_ms = DEFAULT_RUNTIME_TIMEOUT_MS;
     flags.eviction.hard = mem_strdup("memory.available<100Mi,nodefs.available<10%,nodefs.inodesFree<5%,"
                                      "imagefs.available<15%,imagefs.inodesFree<5%");
     flags.evict.transition_ms = 300000;

@@ -16,8 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CALL_TIMEOUT_MS 120000 /* Kubernetes' --runtime-request-timeout */
-#define POLL_TIMEOUT_MS 10000  /* for calls that are repeated, and must not hold up the node's Lease */
+#define POLL_TIMEOUT_MS 10000 /* for calls that are repeated, and must not hold up the node's Lease */
 
 static bool rpc_call(void *userdata, const char *method, const ProtobufCMessage *request,
                      const ProtobufCMessageDescriptor *answer_type, int64_t timeout_ms,
@@ -43,9 +42,9 @@ static bool rpc_call(void *userdata, const char *method, const ProtobufCMessage 
     return true;
 }
 
-struct cri cri_over_rpc(struct rpc_client *client)
+struct cri cri_over_rpc(struct rpc_client *client, int64_t timeout_ms)
 {
-    return (struct cri){rpc_call, client};
+    return (struct cri){rpc_call, client, timeout_ms};
 }
 
 static void *call_runtime(const struct cri *c, const char *method, const void *request,
@@ -144,7 +143,7 @@ bool cri_cgroup_driver(const struct cri *c, const char **driver, struct error **
     cleanup_error struct error *failure = NULL;
     Runtime__V1__RuntimeConfigRequest request = RUNTIME__V1__RUNTIME_CONFIG_REQUEST__INIT;
     cleanup_answer Runtime__V1__RuntimeConfigResponse *answer = call_runtime(
-        c, "RuntimeService/RuntimeConfig", &request, DESCRIPTOR(runtime_config), CALL_TIMEOUT_MS, &failure);
+        c, "RuntimeService/RuntimeConfig", &request, DESCRIPTOR(runtime_config), c->timeout_ms, &failure);
     if (answer) {
         if (answer->linux)
             *driver = answer->linux->cgroup_driver == RUNTIME__V1__CGROUP_DRIVER__SYSTEMD ? "systemd" : "cgroupfs";
@@ -158,7 +157,7 @@ bool cri_cgroup_driver(const struct cri *c, const char **driver, struct error **
     Runtime__V1__StatusRequest all = RUNTIME__V1__STATUS_REQUEST__INIT;
     all.verbose = true;
     cleanup_answer Runtime__V1__StatusResponse *status =
-        call_runtime(c, "RuntimeService/Status", &all, DESCRIPTOR(status), CALL_TIMEOUT_MS, err);
+        call_runtime(c, "RuntimeService/Status", &all, DESCRIPTOR(status), c->timeout_ms, err);
     if (status)
         *driver = driver_in_settings(map_get(status->info, status->n_info, "config"));
     return status != NULL;
@@ -176,7 +175,7 @@ bool cri_supports_cdi(const struct cri *c, bool *supported, struct error **err)
     Runtime__V1__StatusRequest all = RUNTIME__V1__STATUS_REQUEST__INIT;
     all.verbose = true;
     cleanup_answer Runtime__V1__StatusResponse *status =
-        call_runtime(c, "RuntimeService/Status", &all, DESCRIPTOR(status), CALL_TIMEOUT_MS, err);
+        call_runtime(c, "RuntimeService/Status", &all, DESCRIPTOR(status), c->timeout_ms, err);
     const char *text = status ? map_get(status->info, status->n_info, "config") : NULL;
     cleanup_json cJSON *config = text ? json_parse(text, strlen(text), NULL) : NULL;
     *supported = json_bool(config, "enableCDI", strverscmp(number, "2") >= 0);
@@ -271,7 +270,7 @@ bool cri_list_sandboxes(const struct cri *c, const char *pod_uid, struct runtime
     }
     cleanup_answer Runtime__V1__ListPodSandboxResponse *answer =
         call_runtime(c, "RuntimeService/ListPodSandbox", &request, DESCRIPTOR(list_pod_sandbox),
-                     CALL_TIMEOUT_MS, err);
+                     c->timeout_ms, err);
     if (!answer)
         return false;
     *out = (struct runtime_sandboxes){mem_alloc((answer->n_items + 1) * sizeof(*out->items)), 0};
@@ -334,7 +333,7 @@ bool cri_list_containers(const struct cri *c, const char *pod_uid, struct runtim
     }
     cleanup_answer Runtime__V1__ListContainersResponse *answer =
         call_runtime(c, "RuntimeService/ListContainers", &request, DESCRIPTOR(list_containers),
-                     CALL_TIMEOUT_MS, err);
+                     c->timeout_ms, err);
     if (!answer)
         return false;
     *out = (struct runtime_containers){mem_alloc((answer->n_containers + 1) * sizeof(*out->items)), 0};
@@ -367,7 +366,7 @@ bool cri_sandbox_status(const struct cri *c, struct runtime_sandbox *s, struct e
     request.pod_sandbox_id = s->id;
     cleanup_answer Runtime__V1__PodSandboxStatusResponse *answer =
         call_runtime(c, "RuntimeService/PodSandboxStatus", &request, DESCRIPTOR(pod_sandbox_status),
-                     CALL_TIMEOUT_MS, err);
+                     c->timeout_ms, err);
     if (!answer || !answer->status) {
         if (answer)
             error_setf(err, "the runtime gave no status of sandbox %s", s->id);
@@ -397,7 +396,7 @@ bool cri_container_status(const struct cri *c, struct runtime_container *k, stru
     request.container_id = k->id;
     cleanup_answer Runtime__V1__ContainerStatusResponse *answer =
         call_runtime(c, "RuntimeService/ContainerStatus", &request, DESCRIPTOR(container_status),
-                     CALL_TIMEOUT_MS, err);
+                     c->timeout_ms, err);
     if (!answer || !answer->status) {
         if (answer)
             error_setf(err, "the runtime gave no status of container %s", k->id);
@@ -437,7 +436,7 @@ bool cri_run_sandbox(const struct cri *c, cri_sandbox_config *config, const char
     if (handler)
         request.runtime_handler = (char *)handler;
     cleanup_answer Runtime__V1__RunPodSandboxResponse *answer = call_runtime(
-        c, "RuntimeService/RunPodSandbox", &request, DESCRIPTOR(run_pod_sandbox), 2 * CALL_TIMEOUT_MS, err);
+        c, "RuntimeService/RunPodSandbox", &request, DESCRIPTOR(run_pod_sandbox), 2 * c->timeout_ms, err);
     if (!answer)
         return false;
     *id = mem_strdup(answer->pod_sandbox_id);
@@ -450,7 +449,7 @@ bool cri_stop_sandbox(const struct cri *c, const char *id, struct error **err)
     Runtime__V1__StopPodSandboxRequest request = RUNTIME__V1__STOP_POD_SANDBOX_REQUEST__INIT;
     request.pod_sandbox_id = (char *)id;
     cleanup_answer void *answer = call_runtime(c, "RuntimeService/StopPodSandbox", &request,
-                                               DESCRIPTOR(stop_pod_sandbox), CALL_TIMEOUT_MS, err);
+                                               DESCRIPTOR(stop_pod_sandbox), c->timeout_ms, err);
     return answer != NULL;
 }
 
@@ -460,7 +459,7 @@ bool cri_remove_sandbox(const struct cri *c, const char *id, struct error **err)
     request.pod_sandbox_id = (char *)id;
     cleanup_answer void *answer =
         call_runtime(c, "RuntimeService/RemovePodSandbox", &request, DESCRIPTOR(remove_pod_sandbox),
-                     CALL_TIMEOUT_MS, err);
+                     c->timeout_ms, err);
     return answer != NULL;
 }
 
@@ -469,7 +468,7 @@ bool cri_start_container(const struct cri *c, const char *id, struct error **err
     Runtime__V1__StartContainerRequest request = RUNTIME__V1__START_CONTAINER_REQUEST__INIT;
     request.container_id = (char *)id;
     cleanup_answer void *answer = call_runtime(c, "RuntimeService/StartContainer", &request,
-                                               DESCRIPTOR(start_container), CALL_TIMEOUT_MS, err);
+                                               DESCRIPTOR(start_container), c->timeout_ms, err);
     return answer != NULL;
 }
 
@@ -478,7 +477,7 @@ static bool remove_container(const struct cri *c, const char *id, struct error *
     Runtime__V1__RemoveContainerRequest request = RUNTIME__V1__REMOVE_CONTAINER_REQUEST__INIT;
     request.container_id = (char *)id;
     cleanup_answer void *answer = call_runtime(c, "RuntimeService/RemoveContainer", &request,
-                                               DESCRIPTOR(remove_container), CALL_TIMEOUT_MS, err);
+                                               DESCRIPTOR(remove_container), c->timeout_ms, err);
     return answer != NULL;
 }
 
@@ -487,7 +486,7 @@ static bool remove_container(const struct cri *c, const char *id, struct error *
 static bool call_tasks(const struct cri *c, const char *method, const void *request)
 {
     cleanup_answer void *answer = call_runtime(c, method, request, &containerd__services__tasks__v1__task_response__descriptor,
-                                               CALL_TIMEOUT_MS, NULL);
+                                               c->timeout_ms, NULL);
     return answer != NULL;
 }
 
@@ -524,7 +523,7 @@ bool cri_update_resources(const struct cri *c, const char *id, cri_resources *re
     request.linux = resources;
     cleanup_answer void *answer =
         call_runtime(c, "RuntimeService/UpdateContainerResources", &request,
-                     DESCRIPTOR(update_container_resources), CALL_TIMEOUT_MS, err);
+                     DESCRIPTOR(update_container_resources), c->timeout_ms, err);
     return answer != NULL;
 }
 
@@ -535,7 +534,7 @@ bool cri_stop_container(const struct cri *c, const char *id, int64_t grace_secon
     request.timeout = grace_seconds;
     cleanup_answer void *answer =
         call_runtime(c, "RuntimeService/StopContainer", &request, DESCRIPTOR(stop_container),
-                     CALL_TIMEOUT_MS + grace_seconds * 1000, err);
+                     c->timeout_ms + grace_seconds * 1000, err);
     return answer != NULL;
 }
 
@@ -548,7 +547,7 @@ bool cri_create_container(const struct cri *c, const char *sandbox_id, cri_conta
     request.sandbox_config = sandbox_config;
     cleanup_answer Runtime__V1__CreateContainerResponse *answer =
         call_runtime(c, "RuntimeService/CreateContainer", &request, DESCRIPTOR(create_container),
-                     CALL_TIMEOUT_MS, err);
+                     c->timeout_ms, err);
     if (!answer)
         return false;
     *id = mem_strdup(answer->container_id);
@@ -586,7 +585,7 @@ static Runtime__V1__ImageStatusResponse *image_status(const struct cri *c, const
     request.image = &spec;
     request.verbose = verbose;
     return call_runtime(c, "ImageService/ImageStatus", &request, DESCRIPTOR(image_status),
-                        CALL_TIMEOUT_MS, err);
+                        c->timeout_ms, err);
 }
 
 /* Of an image that was there a moment ago. */
@@ -642,14 +641,14 @@ Runtime__V1__ListImagesResponse *cri_list_images(const struct cri *c, int64_t ti
 {
     Runtime__V1__ListImagesRequest request = RUNTIME__V1__LIST_IMAGES_REQUEST__INIT;
     return call_runtime(c, "ImageService/ListImages", &request, DESCRIPTOR(list_images),
-                        timeout_ms ? timeout_ms : CALL_TIMEOUT_MS, err);
+                        timeout_ms ? timeout_ms : c->timeout_ms, err);
 }
 
 bool cri_image_fs(const struct cri *c, uint64_t *used, char **mountpoint, struct error **err)
 {
     Runtime__V1__ImageFsInfoRequest request = RUNTIME__V1__IMAGE_FS_INFO_REQUEST__INIT;
     cleanup_answer Runtime__V1__ImageFsInfoResponse *answer = call_runtime(
-        c, "ImageService/ImageFsInfo", &request, DESCRIPTOR(image_fs_info), CALL_TIMEOUT_MS, err);
+        c, "ImageService/ImageFsInfo", &request, DESCRIPTOR(image_fs_info), c->timeout_ms, err);
     if (!answer)
         return false;
     if (!answer->n_image_filesystems) {
@@ -667,7 +666,7 @@ bool cri_list_writable_layers(const struct cri *c, struct writable_layer **out, 
     Runtime__V1__ListContainerStatsRequest request = RUNTIME__V1__LIST_CONTAINER_STATS_REQUEST__INIT;
     cleanup_answer Runtime__V1__ListContainerStatsResponse *answer =
         call_runtime(c, "RuntimeService/ListContainerStats", &request,
-                     DESCRIPTOR(list_container_stats), CALL_TIMEOUT_MS, err);
+                     DESCRIPTOR(list_container_stats), c->timeout_ms, err);
     if (!answer)
         return false;
     *out = mem_alloc((answer->n_stats + 1) * sizeof(**out));
@@ -699,7 +698,7 @@ bool cri_remove_image(const struct cri *c, const char *image, struct error **err
     spec.image = (char *)image;
     request.image = &spec;
     cleanup_answer void *answer = call_runtime(c, "ImageService/RemoveImage", &request,
-                                               DESCRIPTOR(remove_image), CALL_TIMEOUT_MS, err);
+                                               DESCRIPTOR(remove_image), c->timeout_ms, err);
     return answer != NULL;
 }
 
@@ -709,7 +708,7 @@ bool cri_reopen_log(const struct cri *c, const char *container_id, struct error 
     request.container_id = (char *)container_id;
     cleanup_answer void *answer =
         call_runtime(c, "RuntimeService/ReopenContainerLog", &request,
-                     DESCRIPTOR(reopen_container_log), CALL_TIMEOUT_MS, err);
+                     DESCRIPTOR(reopen_container_log), c->timeout_ms, err);
     return answer != NULL;
 }
 
@@ -777,7 +776,7 @@ static bool remove_view(const struct cri *c, const char *maker, const char *key,
     cleanup_answer void *answer =
         call_runtime(c, SNAPSHOTS "Remove", &request,
                      &containerd__services__snapshots__v1__remove_snapshot_response__descriptor,
-                     CALL_TIMEOUT_MS, &failure);
+                     c->timeout_ms, &failure);
     if (answer || failure->code == 404)
         return true;
     error_move(err, failure);
@@ -812,6 +811,6 @@ bool cri_view_image(const struct cri *c, const char *image, const char *key, str
     cleanup_answer Containerd__Services__Snapshots__V1__ViewSnapshotResponse *answer =
         call_runtime(c, SNAPSHOTS "View", &request,
                      &containerd__services__snapshots__v1__view_snapshot_response__descriptor,
-                     CALL_TIMEOUT_MS, err);
+                     c->timeout_ms, err);
     return answer && take_view(answer, out, err);
 }

@@ -20,10 +20,11 @@ struct cri {
                  const ProtobufCMessageDescriptor *answer_type, int64_t timeout_ms,
                  ProtobufCMessage **answer, struct error **err);
     void *userdata;
+    int64_t timeout_ms; /* --runtime-request-timeout */
 };
 /* Over gRPC. Never freed before the process ends. */
 struct rpc_client;
-struct cri cri_over_rpc(struct rpc_client *client);
+struct cri cri_over_rpc(struct rpc_client *client, int64_t timeout_ms);
 
 /* A method's short form "RuntimeService/Version" is sent as "/runtime.v1.RuntimeService/Version".
  * One that begins with a slash is of containerd's own API, and about what CRI has there. */

@@ -82,8 +82,8 @@ kubelet_pid() { on_node systemctl show --value --property MainPID kubelet; }
 check_kubelet_configuration() {
     local pid
     check_output "only root can enter the store's directory" '^700$' on_node stat -c %a /var/lib/etcd
-    check_equal "/configz has values of the file, of flags and of defaults" '[["10.96.0.10"],"/etc/kubernetes/pki/ca.crt",110,"Webhook"]' \
-        "$(kubelet_config '[.clusterDNS, .authentication.x509.clientCAFile, .maxPods, .authorization.mode]')"
+    check_equal "/configz has values of the file, of flags and of defaults" '[["10.96.0.10"],"/etc/kubernetes/pki/ca.crt",110,"Webhook","2m0s"]' \
+        "$(kubelet_config '[.clusterDNS, .authentication.x509.clientCAFile, .maxPods, .authorization.mode, .runtimeRequestTimeout]')"
     { kubectl create serviceaccount auditor && kubectl create clusterrole auditor --verb=get --resource=nodes/configz &&
         kubectl create clusterrolebinding auditor --clusterrole=auditor --serviceaccount=default:auditor &&
         eventually 20 kubectl auth can-i get nodes --subresource=configz --as=system:serviceaccount:default:auditor; } >/dev/null

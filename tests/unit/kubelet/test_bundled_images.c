@@ -27,7 +27,8 @@ static void *ensure_pause(void *unused)
 {
     (void)unused;
     cleanup_error struct error *err = NULL;
-    char *id = bundled_images_ensure(images, &(struct cri){answer_status, NULL}, "pause:1", &err);
+    char *id =
+        bundled_images_ensure(images, &(struct cri){answer_status, NULL, 0}, "pause:1", &err);
     return id ? id : mem_strdup(err->message);
 }
 

@@ -207,7 +207,8 @@ static bool answer_as_runtime(void *runtime, const char *method, const ProtobufC
 START_TEST(runtimes_that_know_cdi)
 {
     bool supported = !runtimes[_i].cdi;
-    ck_assert(cri_supports_cdi(&(struct cri){answer_as_runtime, &runtimes[_i]}, &supported, NULL));
+    ck_assert(
+        cri_supports_cdi(&(struct cri){answer_as_runtime, &runtimes[_i], 0}, &supported, NULL));
     ck_assert(supported == runtimes[_i].cdi);
 }
 END_TEST

@@ -74,7 +74,7 @@ static void start_agent(struct kubelet_api api, struct cri cri)
 START_TEST(the_later_version_of_the_node_is_kept)
 {
     start_agent((struct kubelet_api){overtake_answer, ignore_event, &_i},
-                (struct cri){fake_call, &runtime});
+                (struct cri){fake_call, &runtime, 0});
     cleanup_object struct kube_object *node = node_agent_object(agent);
     ck_assert_str_eq(node->resource_version, cases[_i].kept);
 }
@@ -109,7 +109,7 @@ static bool stopping_runtime(void *userdata, const char *method, const ProtobufC
 START_TEST(a_runtime_that_stops_does_not_cost_the_lease)
 {
     start_agent((struct kubelet_api){answer_until_status, ignore_event, NULL},
-                (struct cri){stopping_runtime, NULL});
+                (struct cri){stopping_runtime, NULL, 0});
     ck_assert_int_gt(waited_ms, 0);
     ck_assert_int_le(waited_ms, 10000); /* the time between two renewals */
 }

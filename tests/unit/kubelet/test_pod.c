@@ -114,7 +114,7 @@ static void setup(void)
     k.node_ip = (char *)"10.0.0.1";
     k.root_dir = root;
     k.api = (struct kubelet_api){request, event, NULL};
-    k.cri = (struct cri){fake_call, &runtime};
+    k.cri = (struct cri){fake_call, &runtime, 0};
     k.pool = pool_new(16);
     k.objects = object_cache_new(&k.api);
     k.cgroups = cgroups_new(root, "/");
