@@ -98,6 +98,16 @@ static void connect_members(struct server *s)
             peers_drop(s->peers, s->state.removed[i]);
 }
 
+/* A member that was restarted before it had the member list knows nobody to call. If it has also
+ * moved, the others learn its URL only when it calls back. */
+void members_call_back(struct server *s, const struct transport_caller *caller)
+{
+    if (!s->leader && caller->cluster_id == s->o.cluster_id &&
+        !state_member_removed(&s->state, caller->from) &&
+        role_of(s, caller->from) == CONSENSUS_ABSENT)
+        connect_to(s, caller->from, caller->url);
+}
+
 /* --- when it is us who was removed --- */
 static void goodbye(struct server *s)
 {

@@ -124,6 +124,7 @@ void members_on_caller(void *userdata, const struct transport_caller *caller)
 {
     struct server *s = userdata;
     int64_t now = server_now_ms();
+    members_call_back(s, caller);
     if (!s->o.auto_repair || s->o.restored || s->stopping || caller->kind != CONNECTION_RAFT ||
         caller->cluster_id != s->o.cluster_id || s->asking_caller ||
         now - s->asked_caller_ms < ASK_AGAIN_MS)

@@ -160,6 +160,7 @@ void members_on_role_set(void *server, const char *failure);
 /* For the transport; userdata is the server. */
 const char *members_resolve(void *userdata, uint64_t id, unsigned attempt);
 bool members_is_removed(void *userdata, uint64_t id);
+void members_call_back(struct server *s, const struct transport_caller *caller);
 void members_on_refused(void *userdata, uint64_t by, enum transport_refusal why);
 
 /* member_replace.c; for the transport */

@@ -246,8 +246,8 @@ bool store_record_own_address(const struct machine *machine, struct error **err)
     cleanup_free char *own_url = store_peer_url(machine_address(machine));
     cleanup_json cJSON *members = store_members(machine, url, err);
     const cJSON *own = store_find_member(members, machine_name(machine), NULL), *other;
-    if (!own)
-        return members != NULL; /* the user has given the member another name */
+    if (!own) /* the member has another name, or has not finished joining */
+        return members && store_is_healthy(machine, url, err);
     /* Without a leader, the list may be outdated. */
     if (store_is_healthy(machine, url, err))
         return strcmp(store_member_peer_url(own), own_url) == 0 ||

@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "skiff/base/network.h"
 #include "skiff/base/problems.h"
 #include "skiff/cluster/control_planes.h"
 #include "skiff/cluster/fence.h"
@@ -38,8 +39,11 @@ bool store_guard_check_data(const struct machine *machine, struct error **err)
 
 bool store_guard_check(const struct machine *machine, struct error **err)
 {
-    /* Without a list of members, the store would found a cluster of its own. */
-    if (store_data_join_progress(machine) == STORE_JOIN_NOT_ADDED)
+    /* Without a list of members, the store would found a cluster of its own. At its first start it
+     * finds itself in that list by its address, which another member may have by now. */
+    enum store_join progress = store_data_join_progress(machine);
+    if (progress == STORE_JOIN_NOT_ADDED ||
+        (progress == STORE_JOIN_ADDED && !network_has_address(machine_address(machine))))
         return problem_set(err, PROBLEM_JOIN_UNFINISHED, ARGV(" --control-plane"));
     return store_guard_check_data(machine, err) &&
            (!machine_runs_store(machine) || fence_check(machine, err));

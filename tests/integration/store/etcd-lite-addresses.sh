@@ -43,4 +43,14 @@ check "so that all take writes" eventually 20 all_write moved
 restart_at 6 7 8
 printf '%s\n' "no URL" "$(peer 9)" "$(peer 7)" "$(peer 8)" >"$DIR/discovered"
 check "and when all have moved, once the discovery file names them" eventually 20 all_write discovered
+
+# The fourth member does not listen at its URL, so it learns its ID but receives no data.
+check "a fourth member is added" eventually 20 ctl 1 member add m4 --peer-urls "$(peer 11)"
+joining=(--initial-cluster-state existing --initial-cluster "m1=$(peer 6),m2=$(peer 7),m3=$(peer 8),m4=$(peer 11)")
+store_start 4 "${joining[@]}" --listen-peer-urls "$(peer 12)" --initial-advertise-peer-urls "$(peer 11)"
+check "and begins to join" eventually 20 grep joining "$DIR/m4/member/identity.json"
+store_kill 4
+store_start 4 "${joining[@]}" --listen-peer-urls "$(peer 13)" --initial-advertise-peer-urls "$(peer 13)"
+peer 13 >"$DIR/discovered"
+check "it finishes joining at another URL, once the others' discovery file names that" eventually 20 ctl 4 put key joined
 finish
