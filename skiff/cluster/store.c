@@ -17,6 +17,7 @@
 #include "skiff/base/patience.h"
 
 enum { HEALTH_TIMEOUT_MS = 10000, CALL_TIMEOUT_MS = 15000 };
+#define UNKNOWN_HOST "unknown.invalid" /* of a member without a name that has lost its address */
 
 static char *url_of(const char *host, int port)
 {
@@ -166,7 +167,12 @@ static bool is_former_self(const struct machine *machine, const cJSON *member, c
     const char *name = json_str_or(member, "name", "");
     if (*name)
         return same_text(name, machine_name(machine));
-    return json_has_str(json_get(member, "peerURLs"), own_url) ||
+    /* If the answer to an earlier request was lost, the member's ID is not known. */
+    const char *url = store_member_peer_url(member);
+    const char *requested = json_str_or(machine->state, "store.requestedURL", own_url);
+    cleanup_free char *displaced = store_peer_url(UNKNOWN_HOST);
+    return same_text(url, own_url) || same_text(url, requested) ||
+           (same_text(url, displaced) && !same_text(requested, own_url)) ||
            same_text(json_str(member, "ID"), json_str_or(machine->state, "store.addedMember", ""));
 }
 
@@ -181,6 +187,9 @@ bool store_add_self(struct machine *machine, const char *url, struct error **err
         if (is_former_self(machine, member, own_url) &&
             !store_remove_member(machine, url, member, err))
             return false;
+    json_set_str(machine->state, "store.requestedURL", own_url);
+    if (!machine_save_state(machine, err))
+        return false;
     cleanup_json cJSON *request = cJSON_CreateObject();
     json_append_str(json_ensure_array(request, "peerURLs"), own_url);
     cleanup_json cJSON *answer = call(machine, url, "/v3/cluster/member/add", request, err);
@@ -230,7 +239,7 @@ static bool move_member(const struct machine *machine, const char *url, const cJ
     cJSON_ArrayForEach (other, members) {
         if (other == own || !json_has_str(json_get(other, "peerURLs"), own_url))
             continue;
-        cleanup_free char *by_name = store_peer_url(json_str_or(other, "name", "unknown.invalid"));
+        cleanup_free char *by_name = store_peer_url(json_str_or(other, "name", UNKNOWN_HOST));
         if (!set_peer_url(machine, url, other, by_name, err))
             return false;
     }

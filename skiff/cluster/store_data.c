@@ -45,11 +45,16 @@ bool store_data_exists(const struct machine *machine)
     return false;
 }
 
-uint64_t store_data_cluster_id(const struct machine *machine)
+static uint64_t read_id(const struct machine *machine, const char *field)
 {
     cleanup_free char *path = store_data_path(machine, "/member/identity.json");
     cleanup_json cJSON *identity = json_file_read(path);
-    return strtoull(json_str_or(identity, "clusterID", "0"), NULL, 16);
+    return strtoull(json_str_or(identity, field, "0"), NULL, 16);
+}
+
+uint64_t store_data_cluster_id(const struct machine *machine)
+{
+    return read_id(machine, "clusterID");
 }
 
 enum store_join store_data_join_progress(const struct machine *machine)
@@ -61,6 +66,13 @@ enum store_join store_data_join_progress(const struct machine *machine)
         return STORE_JOIN_NOT_ADDED;
     return store_data_cluster_id(machine) || store_data_exists(machine) ? STORE_JOIN_STARTED
                                                                         : STORE_JOIN_ADDED;
+}
+
+bool store_data_is_of_unfinished_join(const struct machine *machine)
+{
+    uint64_t added = strtoull(json_str_or(machine->state, "store.addedMember", "0"), NULL, 10);
+    return added && store_data_join_progress(machine) == STORE_JOIN_STARTED &&
+           read_id(machine, "memberID") == added;
 }
 
 static char *store_program(void)
@@ -163,18 +175,23 @@ char *store_data_unused_path(const struct machine *machine)
     return path;
 }
 
+bool store_data_move_aside(const struct machine *machine, const char *kept, struct error **err)
+{
+    cleanup_free char *member = store_data_path(machine, "/member");
+    cleanup_free char *kept_member = mem_printf("%s/member", kept);
+    return !tree_has_entry(member) ||
+           (wait_until(machine_timeout_ms(machine), is_unused, member, err) &&
+            make_directories(kept, 0700, err) && durable_rename(member, kept_member, err));
+}
+
 bool store_data_swap(const struct machine *machine, const char *kept, struct error **err)
 {
     cleanup_free char *data = store_data_path(machine, "");
     cleanup_free char *staged = path_on_same_disk(machine, ".new");
     cleanup_free char *member = mem_printf("%s/member", data);
-    cleanup_free char *kept_member = mem_printf("%s/member", kept);
     cleanup_free char *staged_member = mem_printf("%s/member", staged);
-    if (tree_has_entry(member) &&
-        !(wait_until(machine_timeout_ms(machine), is_unused, member, err) &&
-          make_directories(kept, 0700, err) && durable_rename(member, kept_member, err)))
-        return false;
-    if (!make_directories(data, 0700, err) || !durable_rename(staged_member, member, err))
+    if (!store_data_move_aside(machine, kept, err) || !make_directories(data, 0700, err) ||
+        !durable_rename(staged_member, member, err))
         return false;
     rmdir(staged);
     return true;

@@ -24,6 +24,8 @@ bool store_data_stage(const struct machine *machine, const char *snapshot, int64
                       struct error **err);
 /* An unused path on the same disk at which the present data can be kept. The caller frees it. */
 char *store_data_unused_path(const struct machine *machine);
+/* Moves the present data, if there is any, to `kept`. The store must be stopped. */
+bool store_data_move_aside(const struct machine *machine, const char *kept, struct error **err);
 /* Moves the present data, if there is any, to `kept`, and the staged data into its place. */
 bool store_data_swap(const struct machine *machine, const char *kept, struct error **err);
 /* Takes the data back from the store's user, so that any release can use it. The store must be
@@ -34,3 +36,5 @@ void store_data_return_to_root(const struct machine *machine);
  * others may need its vote. */
 enum store_join { STORE_JOIN_NONE, STORE_JOIN_NOT_ADDED, STORE_JOIN_ADDED, STORE_JOIN_STARTED };
 enum store_join store_data_join_progress(const struct machine *machine);
+/* Whether the data is that of the very member that an unfinished `skiff join` has added. */
+bool store_data_is_of_unfinished_join(const struct machine *machine);

@@ -9,14 +9,13 @@
 #include "common/tls/x509.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
-#include "skiff/base/network.h"
 #include "skiff/cluster/discovery.h"
 #include "skiff/cluster/nat_detection.h"
 #include "skiff/cluster/pod_paths.h"
 #include "skiff/cluster/reachability.h"
-#include "skiff/cluster/store.h"
 #include "skiff/cluster/store_data.h"
 #include "skiff/cluster/store_diagnosis.h"
+#include "skiff/cluster/store_join.h"
 #include "skiff/cluster/worker_credentials.h"
 #include "skiff/commands/network_test.h"
 #include "skiff/commands/steps.h"
@@ -80,7 +79,7 @@ static bool check_earlier_join(const struct machine *machine, bool control_plane
         error_setf(err, "this machine is a %s of this cluster; run `skiff leave` first",
                    machine_is_worker(machine) ? "worker" : "control plane");
     else
-        return store_check_not_removed(machine, err);
+        return store_data_is_of_unfinished_join(machine) || store_check_not_removed(machine, err);
     return false;
 }
 
@@ -93,22 +92,9 @@ static bool discard_refused_certificates(const struct machine *machine, struct e
             tree_remove(KUBELET_KUBECONFIG, NULL, err));
 }
 
-/* A member that has never started is added again, because the addresses may have changed. It would
- * take itself for whichever member is listed at its own. */
-static bool forget_unstarted_member(struct machine *machine, struct error **err)
-{
-    if (store_data_join_progress(machine) != STORE_JOIN_ADDED)
-        return true;
-    if (!services_stop(machine, "etcd-lite", err))
-        return false;
-    if (store_data_join_progress(machine) == STORE_JOIN_ADDED) /* it may just have started */
-        json_remove(machine->state, "store.initialCluster");
-    return true;
-}
-
 static bool write_credentials(struct machine *machine, struct error **err)
 {
-    if (!forget_unstarted_member(machine, err))
+    if (!store_join_forget_unstarted(machine, err))
         return false;
     /* The key may have been rotated since the token was made. */
     if (machine_is_set_up() && file_exists(ENCRYPTION_FILE))
@@ -132,57 +118,9 @@ static bool write_credentials(struct machine *machine, struct error **err)
 static const struct step step_write_credentials = {"Write the settings and credentials",
                                                    write_credentials, NULL};
 
-static bool store_ports_are_open(const char *host, struct error **err)
-{
-    static const int ports[] = {STORE_CLIENT_PORT, STORE_PEER_PORT};
-    for (size_t i = 0; i < ARRAY_LEN(ports); i++)
-        if (!network_can_connect(host, ports[i], NETWORK_CONNECT_MS, NULL)) {
-            error_setf(err, "TCP port %d of the control plane %s is blocked", ports[i], host);
-            return false;
-        }
-    return true;
-}
-
-/* The address that the user named may be a load balancer's, so the API is asked for the others. */
-static bool try_to_become_member(void *argument, struct error **err)
-{
-    struct machine *machine = argument;
-    struct kube_client_config config = {.server = mem_strdup(join.discovery.server),
-                                        .ca_file = mem_strdup(CA_FILE),
-                                        .cert_file = mem_strdup(PKI_DIR "/admin.crt"),
-                                        .key_file = mem_strdup(PKI_DIR "/admin.key")};
-    cleanup_api struct kube_client *client = api_connect_with(&config, err);
-    cleanup_json cJSON *hosts = client ? api_server_addresses(client, err) : NULL;
-    if (!hosts)
-        return false;
-    struct error *failure = NULL;
-    error_setf(&failure, "no other control plane is ready");
-    const cJSON *host;
-    cJSON_ArrayForEach (host, hosts) {
-        if (network_has_address(host->valuestring))
-            continue;
-        error_free(failure);
-        failure = NULL;
-        cleanup_free char *url = store_client_url(machine, host->valuestring);
-        if (store_ports_are_open(host->valuestring, &failure) &&
-            key_record_follow(machine, host->valuestring, &failure) &&
-            store_add_self(machine, url, &failure))
-            return true;
-    }
-    error_move(err, failure);
-    return false;
-}
-
 static bool become_member(struct machine *machine, struct error **err)
 {
-    if (json_str(machine->state, "store.initialCluster"))
-        return true;
-    json_set_str(machine->state, "store.initialClusterToken", json_str(join.keys, "storeToken"));
-    if (wait_until(machine_timeout_ms(machine) / 8, try_to_become_member, machine, err))
-        return machine_save(machine, err);
-    error_wrap(err, "cannot join the store (all its members must be up; remove one that is gone "
-                    "with `skiff leave NAME`)");
-    return false;
+    return store_join(machine, json_str(join.keys, "storeToken"), err);
 }
 static const struct step step_become_member = {"Join the store", become_member, machine_runs_store};
 
