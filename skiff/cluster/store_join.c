@@ -77,9 +77,12 @@ static bool has_member(const cJSON *members, const char *id)
     return false;
 }
 
-/* Only a list that was read after a majority confirmed it counts as evidence. */
-static bool is_added_member_removed(const struct machine *machine)
+bool store_join_member_is_removed(const struct machine *machine)
 {
+    const char *id = json_str(machine->state, "store.addedMember");
+    if (!id || (store_data_join_progress(machine) != STORE_JOIN_ADDED &&
+                !store_data_is_of_unfinished_join(machine)))
+        return false;
     cleanup_json cJSON *hosts = list_control_planes(machine, NULL);
     const cJSON *host;
     cJSON_ArrayForEach (host, hosts) {
@@ -88,14 +91,14 @@ static bool is_added_member_removed(const struct machine *machine)
             continue;
         cleanup_json cJSON *members = store_members(machine, url, NULL);
         if (cJSON_GetArraySize(members) > 0)
-            return !has_member(members, json_str(machine->state, "store.addedMember"));
+            return !has_member(members, id);
     }
     return false;
 }
 
 static bool forget_removed_member(struct machine *machine, struct error **err)
 {
-    if (!store_data_is_of_unfinished_join(machine) || !is_added_member_removed(machine))
+    if (!store_data_is_of_unfinished_join(machine) || !store_join_member_is_removed(machine))
         return true;
     cleanup_free char *kept = store_data_unused_path(machine);
     if (!services_stop(machine, "etcd-lite", err) || !store_data_move_aside(machine, kept, err))

@@ -18,6 +18,7 @@
 #include "skiff/upgrade/compatibility.h"
 #include "skiff/cluster/revocation.h"
 #include "skiff/cluster/ownership.h"
+#include "skiff/cluster/store_join.h"
 #include "skiff/node/image_transfer.h"
 #include "skiff/node/pod_restart.h"
 #include "skiff/machine/kind_node.h"
@@ -127,10 +128,23 @@ static bool install_services(struct machine *machine, struct error **err)
 }
 const struct step step_install_services = {"Install the services", install_services, NULL};
 
-static bool local_api_is_ready(void *unused, struct error **err)
+enum { MEMBER_CHECK_MS = 10000 }; /* most apiservers are ready before the first check */
+
+struct api_wait {
+    const struct machine *machine;
+    int64_t checked_ms;
+    bool member_is_removed;
+};
+
+/* The apiserver of a removed member never becomes ready. */
+static bool api_wait_is_over(void *argument, struct error **err)
 {
-    (void)unused;
-    return api_is_ready(LOCAL_API_URL, err);
+    struct api_wait *wait = argument;
+    if (time_monotonic_ms() - wait->checked_ms >= MEMBER_CHECK_MS) {
+        wait->member_is_removed = store_join_member_is_removed(wait->machine);
+        wait->checked_ms = time_monotonic_ms();
+    }
+    return wait->member_is_removed || api_is_ready(LOCAL_API_URL, err);
 }
 
 /* The kubelet comes first here, and starts the pods that do not run yet side by side. */
@@ -159,7 +173,13 @@ static bool start_control_plane(struct machine *machine, struct error **err)
     if (!services_start_both(machine, "flow", "etcd-lite", err) ||
         !services_start(machine, "apiserver", err))
         return false;
-    bool is_ready = wait_until(machine_timeout_ms(machine), local_api_is_ready, NULL, err);
+    struct api_wait wait = {.machine = machine, .checked_ms = time_monotonic_ms()};
+    bool is_ready = wait_until(machine_timeout_ms(machine), api_wait_is_over, &wait, err);
+    if (wait.member_is_removed) {
+        error_setf(err,
+                   "the store has removed this machine's unfinished member; run the command again");
+        return false;
+    }
     if (!is_ready) {
         cleanup_free char *store = services_log_hint(machine, "etcd-lite");
         cleanup_free char *api = services_log_hint(machine, "apiserver");
