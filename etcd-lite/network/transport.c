@@ -457,29 +457,44 @@ static void on_connected(uv_poll_t *poll, int status, int events)
         start_stream(h, dup_fd, h->url.tls);
 }
 
+static bool start_connecting(struct handshake *h, const struct addrinfo *to)
+{
+    int fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0 || (connect(fd, to->ai_addr, to->ai_addrlen) < 0 && errno != EINPROGRESS)) {
+        if (fd >= 0)
+            close(fd);
+        return false;
+    }
+    h->fd = fd;
+    uv_poll_init(h->t->o.loop, &h->poll, fd);
+    h->poll.data = h;
+    h->poll_active = true;
+    h->busy++;
+    uv_poll_start(&h->poll, UV_WRITABLE, on_connected);
+    return true;
+}
+
 static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *res)
 {
     struct handshake *h = lookup->data;
     h->lookup_active = false;
-    if (status == 0 && !h->finished) {
-        int fd = socket(res->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-        if (fd < 0 || (connect(fd, res->ai_addr, res->ai_addrlen) < 0 && errno != EINPROGRESS)) {
-            if (fd >= 0)
-                close(fd);
-            finish_handshake(h, false);
-        } else {
-            h->fd = fd;
-            uv_poll_init(h->t->o.loop, &h->poll, fd);
-            h->poll.data = h;
-            h->poll_active = true;
-            h->busy++;
-            uv_poll_start(&h->poll, UV_WRITABLE, on_connected);
-        }
-    } else {
+    if (status != 0 || h->finished || !start_connecting(h, res))
         finish_handshake(h, false);
-    }
     uv_freeaddrinfo(res);
     release(h);
+}
+
+/* libuv runs only two lookups at a time, so an IP address must not wait in line behind names that
+ * a DNS server does not answer for. Returns false for a name. */
+static bool connect_without_lookup(struct handshake *h)
+{
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST}, *res;
+    if (getaddrinfo(h->url.host, h->url.port, &hints, &res) != 0)
+        return false;
+    if (!start_connecting(h, res))
+        uv_timer_start(&h->timer, on_timeout, 0, 0); /* the caller is told later */
+    freeaddrinfo(res);
+    return true;
 }
 
 bool transport_connect(struct transport *t, enum connection_kind kind, uint64_t to, const char *url,
@@ -503,6 +518,8 @@ bool transport_connect(struct transport *t, enum connection_kind kind, uint64_t 
     snprintf(h->url_text, sizeof(h->url_text), "%s", url);
     h->done = done;
     h->userdata = userdata;
+    if (connect_without_lookup(h))
+        return true;
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     h->lookup.data = h;
     h->busy++;
