@@ -33,7 +33,9 @@
  * 14. A leader that is handing over votes for its successor even if it has already voted for
  *    another member in that term. -> would_vote_twice.
  * 15. It truncates its log at a leader's cancelled append, and crashes if another leader has
- *    shortened the log since. -> on_appended reports success while it closes. */
+ *    shortened the log since. -> on_appended reports success while it closes.
+ * 16. A leader counts copies only of its last stored entry, so nothing is committed while newer
+ *    entries keep coming within a round trip. -> commit_replicated. */
 
 #ifndef RAFT_VERSION_NUMBER
 /* --- libraft's log --- */
@@ -177,6 +179,29 @@ static void without_quorum(struct raft_guard *g, struct raft_io *io, struct raft
     r->last_stored = stored;
 }
 
+/* --- 16 --- */
+int replicationApply(struct raft *r); /* libraft's; its static library exports it */
+
+static bool majority_has(const struct raft *r, raft_index index)
+{
+    unsigned copies = 0;
+    for (unsigned i = 0; i < r->configuration.n; i++)
+        copies += r->configuration.servers[i].role == RAFT_VOTER &&
+                  r->leader_state.progress[i].match_index >= index;
+    return copies > libraft_voters(r) / 2;
+}
+
+/* Raft, figure 2: only an entry of the leader's own term is committed by counting copies. */
+static void commit_replicated(struct raft *r, raft_id follower)
+{
+    raft_index index = libraft_match_index(r, follower);
+    if (r->state != RAFT_LEADER || index <= r->commit_index || index > r->last_stored ||
+        libraft_term_of(r, index) != r->current_term || !majority_has(r, index))
+        return;
+    r->commit_index = index;
+    replicationApply(r); /* it fails only after the state machine has reported a fault */
+}
+
 /* 8 and 13 */
 static bool may_campaign(const struct raft_guard *g)
 {
@@ -200,10 +225,14 @@ void raft_guard_deliver(struct raft_guard *g, struct raft_io *io, struct raft_me
         on_snapshot_offer(g, &m->install_snapshot);
     if (m->type == RAFT_APPEND_ENTRIES)
         on_append_entries(g, &m->append_entries);
-    if (m->type == RAFT_APPEND_ENTRIES_RESULT && counts_former_term(g->raft))
+    bool is_result = m->type == RAFT_APPEND_ENTRIES_RESULT;
+    raft_id sender = m->server_id;
+    if (is_result && counts_former_term(g->raft))
         without_quorum(g, io, m);
     else
         g->recv(io, m);
+    if (is_result && !g->stopped)
+        commit_replicated(g->raft, sender);
 }
 
 /* --- 8 --- */

@@ -246,6 +246,21 @@ START_TEST(a_slow_member_is_promoted_under_steady_writes)
 }
 END_TEST
 
+START_TEST(later_entries_do_not_delay_a_commit)
+{
+    enum { DELAY_MS = 100, INTERVAL_MS = 20, ENTRIES = 50, ON_THEIR_WAY = 15 };
+    begin_world(_i);
+    struct member *leader = await_leader();
+    world.delay_ms = DELAY_MS;
+    for (uint64_t number = 1; number <= ENTRIES; number++) {
+        ck_assert_int_eq(consensus_propose(leader->raft, &number, sizeof number), CONSENSUS_OK);
+        run_ms(INTERVAL_MS);
+    }
+    ck_assert_uint_ge(leader->applied.len / sizeof(uint64_t), ENTRIES - ON_THEIR_WAY);
+    end_world();
+}
+END_TEST
+
 /* libraft reconnects whenever a member's address differs from that of the last message. */
 START_TEST(requests_and_replies_to_a_moved_member_have_one_address)
 {
@@ -272,6 +287,7 @@ int main(void)
     tcase_add_loop_test(t, a_long_absence_does_not_slow_the_election, 0, SEEDS);
     tcase_add_loop_test(t, a_leader_that_is_gone_is_replaced_before_the_timeout, 0, SEEDS);
     tcase_add_loop_test(t, a_slow_member_is_promoted_under_steady_writes, 0, SEEDS);
+    tcase_add_loop_test(t, later_entries_do_not_delay_a_commit, 0, SEEDS);
     tcase_add_test(t, requests_and_replies_to_a_moved_member_have_one_address);
     suite_add_tcase(s, t);
     return suite_run(s);
