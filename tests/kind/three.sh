@@ -5,10 +5,10 @@ THREE=(skiff-1 skiff-2 skiff-3)
 compose_three() { timeout $((300 * PATIENCE)) docker compose --progress quiet --file deploy/node-image/compose.three.yaml "$@"; }
 demo_answers() { fetch --fail --header 'Host: my-nest-app.local' http://127.0.0.1:8080/ | grep 'Hello from my-nest-app-'; }
 ask() { kubectl --request-timeout=$((15 * PATIENCE))s "$@"; }
-address_of() { docker inspect --format '{{.NetworkSettings.Networks.skiff_default.IPAddress}}' "$@" | xargs; }
+compose_addresses() { docker inspect --format '{{.NetworkSettings.Networks.skiff_default.IPAddress}}' "$@" | xargs; }
 log_since_start() { docker logs --since "$(docker inspect --format '{{.State.StartedAt}}' "$1")" "$1" 2>&1; }
 has_logged() { log_since_start "$1" | grep -E "$2"; }
-has_followed() { [[ $(node_addresses) == "$(address_of "${THREE[@]}")" ]]; }
+has_followed() { [[ $(node_addresses) == "$(compose_addresses "${THREE[@]}")" ]]; }
 are_ready() { for node; do docker exec "$node" /usr/local/lib/skiff-node/is-ready || { log_since_start "$node" | tail -n 30 && return 1; }; done; }
 
 # write_note: one more acknowledged write, which check_whole looks for.
@@ -42,12 +42,12 @@ remove_three() {
 }
 
 # Docker gives out the lowest free address, so starting the node with the highest first moves all three.
-order_that_moves() { for node in "${THREE[@]}"; do echo "$(address_of "$node") $node"; done | sort -V | awk '{n[NR] = $2} END {print n[3], n[1], n[2]}'; }
+order_that_moves() { for node in "${THREE[@]}"; do echo "$(compose_addresses "$node") $node"; done | sort -V | awk '{n[NR] = $2} END {print n[3], n[1], n[2]}'; }
 
 check_return_one_by_one() { # seconds for which the first is alone, [seconds to recover]
     local order before
     read -ra order < <(order_that_moves)
-    before=$(address_of "${THREE[@]}")
+    before=$(compose_addresses "${THREE[@]}")
     docker kill "${THREE[@]}" >/dev/null && docker start "${order[0]}" >/dev/null
     check "a node that returns alone says what it waits for" eventually "${2:-60}" has_logged "${order[0]}" 'no-quorum'
     check_fails "  and is not healthy" 'The node is starting' are_ready "${order[0]}"
@@ -55,7 +55,7 @@ check_return_one_by_one() { # seconds for which the first is alone, [seconds to 
     docker start "${order[1]}" >/dev/null
     check "with a second node, the API takes a write" eventually "${2:-60}" write_note
     docker start "${order[2]}" >/dev/null
-    check "the nodes have exchanged addresses" test "$before" != "$(address_of "${THREE[@]}")"
+    check "the nodes have exchanged addresses" test "$before" != "$(compose_addresses "${THREE[@]}")"
     check_whole "with the third" "${2:-}"
 }
 
