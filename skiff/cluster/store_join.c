@@ -2,7 +2,7 @@
  * member has no name yet, so another machine's join may have removed it; it is then added again. */
 #include "skiff/cluster/store_join.h"
 #include "common/base/mem.h"
-#include "common/base/text.h"
+#include "common/json/json_index.h"
 #include "skiff/base/console.h"
 #include "skiff/base/network.h"
 #include "skiff/cluster/api.h"
@@ -68,15 +68,6 @@ static bool try_to_become_member(void *argument, struct error **err)
     return false;
 }
 
-static bool has_member(const cJSON *members, const char *id)
-{
-    const cJSON *member;
-    cJSON_ArrayForEach (member, members)
-        if (same_text(json_str_or(member, "ID", ""), id))
-            return true;
-    return false;
-}
-
 bool store_join_member_is_removed(const struct machine *machine)
 {
     const char *id = json_str(machine->state, "store.addedMember");
@@ -90,8 +81,9 @@ bool store_join_member_is_removed(const struct machine *machine)
         if (network_has_address(host->valuestring) || !store_confirm_revision(machine, url, NULL))
             continue;
         cleanup_json cJSON *members = store_members(machine, url, NULL);
+        cleanup_json_index struct json_index index = {0};
         if (cJSON_GetArraySize(members) > 0)
-            return !has_member(members, id);
+            return !json_index_find(&index, members, "ID", id);
     }
     return false;
 }
