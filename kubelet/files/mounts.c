@@ -23,18 +23,43 @@ char *mount_point_name(const char *dir)
                     : mem_strdup(dir);
 }
 
-bool mounted_at(const char *dir)
+char *mount_source_at(const char *dir)
 {
     cleanup_free char *name = mount_point_name(dir);
     FILE *f = setmntent("/proc/self/mounts", "r");
     struct mntent e;
-    char line[8192];
-    bool found = false;
-    while (f && !found && getmntent_r(f, &e, line, sizeof(line)))
-        found = strcmp(e.mnt_dir, name) == 0;
+    char line[8192], *source = NULL;
+    while (f && getmntent_r(f, &e, line, sizeof(line))) {
+        if (strcmp(e.mnt_dir, name) == 0) {
+            free(source); /* a later mount hides an earlier one */
+            source = mem_strdup(e.mnt_fsname);
+        }
+    }
     if (f)
         endmntent(f);
-    return found;
+    return source;
+}
+
+cJSON *mount_points_containing(const char *part)
+{
+    cJSON *points = cJSON_CreateArray();
+    FILE *f = setmntent("/proc/self/mounts", "r");
+    struct mntent e;
+    char line[8192];
+    while (f && getmntent_r(f, &e, line, sizeof(line))) {
+        cleanup_free char *with_slash = mem_printf("%s/", e.mnt_dir);
+        if (strstr(with_slash, part))
+            json_array_insert(points, 0, cJSON_CreateString(e.mnt_dir));
+    }
+    if (f)
+        endmntent(f);
+    return points;
+}
+
+bool mounted_at(const char *dir)
+{
+    cleanup_free char *source = mount_source_at(dir);
+    return source != NULL;
 }
 
 bool apply_mount_options(const char *dir, const cJSON *options, struct error **err)
@@ -64,23 +89,26 @@ bool apply_mount_options(const char *dir, const cJSON *options, struct error **e
 
 static _Thread_local gid_t
     owner_group; /* for nftw, which passes nothing on; set by the calling thread */
+/* As in Kubernetes, a file that cannot be changed does not keep the pod from starting: it may have
+ * been deleted just now, or be on a file system without owners. */
 static int give_to_group(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
     (void)ftw;
-    if (lchown(path, (uid_t)-1, owner_group) != 0)
-        return -1;
-    if (type == FTW_SL || S_ISLNK(st->st_mode))
+    if (type == FTW_NS || (lchown(path, (uid_t)-1, owner_group) != 0 && errno == ENOENT) ||
+        S_ISLNK(st->st_mode))
         return 0;
     mode_t mode = (st->st_mode & 07777) | 0660;
     if (S_ISDIR(st->st_mode))
         mode |= S_ISGID | 0110;
-    return chmod(path, mode);
+    chmod(path, mode);
+    return 0;
 }
 
 bool apply_fs_group(const char *dir, int64_t gid, struct error **err)
 {
     owner_group = (gid_t)gid;
-    if (nftw(dir, give_to_group, 16, FTW_PHYS | FTW_MOUNT) != 0) {
+    /* The root comes last, because OnRootMismatch takes it as proof of the rest. */
+    if (nftw(dir, give_to_group, 16, FTW_PHYS | FTW_MOUNT | FTW_DEPTH) != 0) {
         error_set_errno(err, errno, "set group of %s", dir);
         return false;
     }

@@ -9,6 +9,11 @@
 char *mount_point_name(const char *dir);
 bool is_mount_point(const char *dir); /* of another file system than its parent's */
 bool mounted_at(const char *dir);
+/* What is mounted there, such as a device, or NULL. The caller frees it. */
+char *mount_source_at(const char *dir);
+/* The mount points whose path, with a slash at its end, contains `part`; the latest mount first.
+ * The caller frees the array. */
+cJSON *mount_points_containing(const char *part);
 /* Does nothing if dir is a mount point already. size: in bytes, or 0 for the kernel's default. */
 bool mount_tmpfs(const char *dir, int64_t size, struct error **err);
 /* Gives a bind mount a PersistentVolume's mountOptions. As with mount(8), those that belong to the
