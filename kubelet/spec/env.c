@@ -5,6 +5,9 @@
 #include "kubelet/spec/env_file.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
+#include "common/base/strmap.h"
+#include "common/base/sort.h"
 #include "common/base/names.h"
 #include "common/base/timefmt.h"
 
@@ -43,7 +46,9 @@ const char *env_get(const struct env_list *l, const char *name)
     return NULL;
 }
 
-char *env_expand(const char *text, const struct env_list *vars, const struct env_list *more)
+/* `missing` may be NULL. Otherwise it receives the names that are undefined or empty. */
+static char *expand_references(const char *text, const struct env_list *vars, const struct env_list *more,
+                               struct strmap *missing)
 {
     cleanup_buf struct buf out = {0};
     for (const char *p = text; *p; p++) {
@@ -66,6 +71,8 @@ char *env_expand(const char *text, const struct env_list *vars, const struct env
         const char *value = env_get(vars, name);
         if (!value)
             value = env_get(more, name);
+        if (missing && (!value || !*value))
+            strmap_add(missing, name);
         if (value)
             buf_adds(&out, value);
         else
@@ -73,6 +80,30 @@ char *env_expand(const char *text, const struct env_list *vars, const struct env
         p = end;
     }
     return buf_take(&out);
+}
+
+char *env_expand(const char *text, const struct env_list *vars, const struct env_list *more)
+{
+    return expand_references(text, vars, more, NULL);
+}
+
+char *env_expand_required(const char *text, const struct env_list *vars, struct error **err)
+{
+    cleanup_strmap struct strmap missing = {0};
+    char *expanded = expand_references(text, vars, NULL, &missing);
+    if (!missing.count)
+        return expanded;
+    free(expanded);
+    cleanup_free const char **names = mem_alloc(missing.count * sizeof(*names));
+    size_t count = 0;
+    STRMAP_EACH (name, &missing)
+        names[count++] = name->key;
+    array_sort(names, count, sizeof(*names), text_compare);
+    cleanup_buf struct buf list = {0};
+    for (size_t i = 0; i < count; i++)
+        buf_printf(&list, "%s%s", i ? ", " : "", names[i]);
+    error_setf(err, "missing value for %s", buf_str(&list));
+    return NULL;
 }
 
 /* "my-svc" -> "MY_SVC" */

@@ -24,6 +24,9 @@ const char *env_get(const struct env_list *l, const char *name);       /* NULL i
 /* $(NAME) becomes its value from vars, then from more (may be NULL); unknown names stay as they
  * are; $$ is $. Caller frees. */
 char *env_expand(const char *text, const struct env_list *vars, const struct env_list *more);
+/* For subPathExpr: fails if a variable is undefined or empty, since the path would then be that of
+ * a parent directory. */
+char *env_expand_required(const char *text, const struct env_list *vars, struct error **err);
 
 /* Variables that tell of a namespace's Services (a ServiceList), as docker links did. only: one
  * name or NULL. */

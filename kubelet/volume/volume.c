@@ -202,9 +202,9 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
         }
         cleanup_free char *absolute = mem_printf("%s%s", *path == '/' ? "" : "/", path);
         const char *subpath = json_str(m, "subPath"), *expression = json_str(m, "subPathExpr");
-        cleanup_free char *expanded = expression && *expression ? env_expand(expression, env, NULL) : NULL;
-        if (expanded)
-            subpath = expanded;
+        cleanup_free char *expanded = NULL;
+        if (expression && *expression && !(subpath = expanded = env_expand_required(expression, env, err)))
+            return false;
         cleanup_free char *dir = volume_directory(n, pod, volume);
         const struct pod_volume subject = {.node = n, .pod = pod, .declared = of_pod, .resolved = volume, .dir = dir};
         if (type->mount_by_runtime && n->runtime_mounts_images) {
