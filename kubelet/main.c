@@ -387,6 +387,12 @@ static void wake_node_agent(void *kubelet)
     node_agent_report(__atomic_load_n(&k->agent, __ATOMIC_ACQUIRE));
 }
 
+static void csi_driver_registered(void *kubelet)
+{
+    pods_retry_all(kubelet);
+    pods_wake_all(kubelet); /* running pods confirm their volumes after a restart */
+}
+
 static void dra_drivers_changed(void *kubelet)
 {
     device_health_changed(kubelet);
@@ -752,7 +758,8 @@ static bool run_kubelet(struct error **err)
     k.dra_drivers = dra_drivers_new(&k.api, k.node_name, dra_drivers_changed, &k);
     k.claims = dra_claims_new(k.root_dir, &k.api, k.dra_drivers);
     k.volumes.csi = csi_new(
-        &(struct csi_options){k.root_dir, k.node_name, &k.api, k.objects, local_volumes_changed, &k, k.dra_drivers});
+        &(struct csi_options){k.root_dir, k.node_name, &k.api, k.objects, local_volumes_changed, &k, k.dra_drivers,
+                              csi_driver_registered});
     struct rpc_client *runtime = rpc_client_new(flags.runtime);
     k.cri = cri_over_rpc(runtime, flags.runtime_timeout_ms);
 

@@ -4,7 +4,6 @@
 #include "common/json/json.h"
 #include "common/client/kube_client.h"
 #include "common/base/mem.h"
-#include "common/tls/sha256.h"
 #include "common/api/volumes.h"
 #include "kubelet/credential/token.h"
 #include "kubelet/csi/csi.h"
@@ -34,49 +33,55 @@ cJSON *csi_secrets(struct csi *c, const cJSON *ref, const char *ns, struct error
     return taken;
 }
 
-/* Does the node's status say that we use the volume? Before it does, whoever detaches may take it
- * from under us. */
-static bool is_reported(struct csi *c, const char *driver, const char *handle, struct error **err)
+/* The controller removes a volume from volumesAttached before it detaches it, and does not detach
+ * one that is in volumesInUse. So the volume stays once one version of the Node lists it in both.
+ */
+static bool check_node_status(struct csi *c, const char *driver, const char *handle,
+                              struct error **err)
 {
     const struct csi_options *o = csi_config(c);
     cleanup_free char *path = kube_path_new("v1", "nodes", NULL, o->node_name, NULL);
     cleanup_json cJSON *node = o->api->request(o->api->userdata, "GET", path, NULL, NULL, err);
-    cleanup_free char *unique = volume_unique_name(driver, handle);
-    if (node && !json_has_str(json_path(node, "status.volumesInUse"), unique))
+    if (!node)
+        return false;
+    cleanup_free char *name = volume_unique_name(driver, handle);
+    if (!json_has_str(json_path(node, "status.volumesInUse"), name)) {
         error_setf(
             err,
             "volume %s has not been added to the list of VolumesInUse in the node's volume status",
-            unique);
-    return node && json_has_str(json_path(node, "status.volumesInUse"), unique);
+            name);
+        return false;
+    }
+    const cJSON *attached;
+    cJSON_ArrayForEach (attached, json_path(node, "status.volumesAttached"))
+        if (strcmp(json_str_or(attached, "name", ""), name) == 0)
+            return true;
+    error_setf(err, "volume %s is not attached according to the node's status", name);
+    return false;
 }
 
-/* The attachment that the cluster's controller has made for the volume on this node; its metadata
- * in *context. */
-bool csi_attached(struct csi *c, const cJSON *volume, const struct csi_driver *d, cJSON **context,
+bool csi_attached(struct csi *c, const char *driver, const char *handle, cJSON **context,
                   struct error **err)
 {
+    if (!check_node_status(c, driver, handle, err))
+        return false;
     const struct csi_options *o = csi_config(c);
-    cleanup_free char *all =
-        mem_printf("%s%s%s", json_str_or(volume, "csi.volumeHandle", ""), d->name, o->node_name);
-    cleanup_free char *hash = sha256_hex(all);
-    cleanup_free char *name = mem_printf("csi-%s", hash);
+    cleanup_free char *name = volume_attachment_name(driver, handle, o->node_name);
     cleanup_free char *path =
         kube_path_new("storage.k8s.io/v1", "volumeattachments", NULL, name, NULL);
-    cleanup_error struct error *failure = NULL;
-    cleanup_json cJSON *va = o->api->request(o->api->userdata, "GET", path, NULL, NULL, &failure);
-    if (va && json_bool(va, "status.attached", false) &&
-        !json_path(va, "metadata.deletionTimestamp")) {
-        if (!is_reported(c, d->name, json_str_or(volume, "csi.volumeHandle", ""), err))
-            return false;
-        *context = json_dup(json_path(va, "status.attachmentMetadata"));
-        return true;
+    cleanup_json cJSON *attachment =
+        o->api->request(o->api->userdata, "GET", path, NULL, NULL, err);
+    if (!attachment) {
+        error_wrap(err, "volumeattachments.storage.k8s.io \"%s\" cannot be read", name);
+        return false;
     }
-    if (va)
+    if (!json_bool(attachment, "status.attached", false) ||
+        json_path(attachment, "metadata.deletionTimestamp")) {
         error_setf(err, "volume attachment is being waited for: %s", name);
-    else
-        error_setf(err, "volumeattachments.storage.k8s.io \"%s\" cannot be read: %s", name,
-                   error_message(failure));
-    return false;
+        return false;
+    }
+    *context = json_dup(json_path(attachment, "status.attachmentMetadata"));
+    return true;
 }
 
 bool csi_about_driver(struct csi *c, const char *driver, int64_t max_age_ms,
@@ -92,8 +97,9 @@ bool csi_about_driver(struct csi *c, const char *driver, int64_t max_age_ms,
     return false;
 }
 
-static void add_pod_info(cJSON *context, const cJSON *pod)
+static void add_pod_info(cJSON *context, const cJSON *pod, bool is_inline)
 {
+    json_map_set_str(context, "csi.storage.k8s.io/ephemeral", is_inline ? "true" : "false");
     json_map_set_str(context, "csi.storage.k8s.io/pod.name", json_str_or(pod, "metadata.name", ""));
     json_map_set_str(context, "csi.storage.k8s.io/pod.namespace",
                      json_str_or(pod, "metadata.namespace", ""));
@@ -124,15 +130,13 @@ static char *tokens_text(struct csi *c, const cJSON *pod, const cJSON *requests,
 }
 
 bool csi_volume_context(struct csi *c, const cJSON *pod, const cJSON *volume, const cJSON *about,
-                        cJSON **context, cJSON **secrets, struct error **err)
+                        cJSON **context, cJSON *secrets, struct error **err)
 {
     *context = json_dup(json_path(volume, "csi.volumeAttributes"));
     if (!*context)
         *context = cJSON_CreateObject();
-    if (!json_str(volume, VOLUME_PV))
-        json_map_set_str(*context, "csi.storage.k8s.io/ephemeral", "true");
     if (json_bool(about, "spec.podInfoOnMount", false))
-        add_pod_info(*context, pod);
+        add_pod_info(*context, pod, !json_get(volume, VOLUME_PV));
     const cJSON *requests = json_path(about, "spec.tokenRequests");
     if (!cJSON_GetArraySize(requests))
         return true;
@@ -140,9 +144,7 @@ bool csi_volume_context(struct csi *c, const cJSON *pod, const cJSON *volume, co
     if (!tokens)
         return false;
     bool secret = json_bool(about, "spec.serviceAccountTokenInSecrets", false);
-    if (secret)
-        *secrets = cJSON_CreateObject();
-    json_map_set_str(secret ? *secrets : *context, "csi.storage.k8s.io/serviceAccount.tokens",
+    json_map_set_str(secret ? secrets : *context, "csi.storage.k8s.io/serviceAccount.tokens",
                      tokens);
     return true;
 }

@@ -8,6 +8,8 @@
 #include "cri-client/rpc.h"
 #include <protobuf-c/protobuf-c.h>
 
+#define CSI_PLUGIN "kubernetes.io~csi"
+
 struct csi;
 struct csi_options {
     const char *root_dir, *node_name;
@@ -15,7 +17,8 @@ struct csi_options {
     struct object_cache *objects;
     void (*in_use_changed)(void *userdata); /* the node must tell; may be NULL */
     void *userdata;
-    struct dra_drivers *dra_drivers; /* they register in the same folder */
+    struct dra_drivers *dra_drivers;           /* they register in the same folder */
+    void (*driver_registered)(void *userdata); /* pods may be waiting for it; may be NULL */
 };
 struct csi *csi_new(const struct csi_options *o); /* strings and api must outlive it */
 /* Follows the folder of registrations on a thread of its own; makes the CSINode. */
@@ -26,16 +29,13 @@ void csi_stop(struct csi *c); /* waits */
  * dir/mount. volume: as volume_resolve() gives it, or one that is inline in the pod. */
 bool csi_setup(struct csi *c, const char *dir, const cJSON *pod, const cJSON *volume,
                struct error **err);
-/* Of a block volume, what containers are given. The caller's. */
-char *csi_device_path(const char *dir);
-/* Where its driver publishes a volume (a pod's, or its record): that device, or a mount. The
- * caller's. */
-char *csi_target_path(const char *dir, const cJSON *volume);
-/* When the volume has grown and the claim's status does not say so yet: the driver makes the file
- * system or the device as large, then the status says it. claim: the pod's volume as its spec has
- * it. */
-bool csi_expand(struct csi *c, const char *dir, const cJSON *pod, const cJSON *claim,
-                const cJSON *volume, struct error **err);
+/* The mount or device that containers get, which the caller frees. Fails unless csi_setup() has
+ * succeeded and the volume is still there. */
+char *csi_published_path(const char *dir, const cJSON *volume, struct error **err);
+/* Expands the file system of a mounted volume if its claim is waiting for that, and updates the
+ * claim's status. max_age_ms: how old the claim and the PersistentVolume may be. */
+bool csi_expand(struct csi *c, const char *dir, const cJSON *pod, const cJSON *volume,
+                int64_t max_age_ms, struct error **err);
 /* What the driver says of the volume that is mounted for dir. False without an error: it tells no
  * statistics. *abnormal: what is wrong with the volume, the caller's; "": nothing; NULL: the driver
  * does not tell. */
@@ -44,28 +44,22 @@ bool csi_usage(struct csi *c, const char *dir, struct fs_usage *out, char **abno
 /* Unmounts all CSI volumes below a pod's directory, and lets go of those that no other pod uses. */
 bool csi_teardown(struct csi *c, const char *pod_dir, struct error **err);
 
-/* Appends what the node's status.volumesInUse says: what is mounted, or about to be. */
-void csi_volumes_in_use(const struct csi *c, cJSON *list);
+/* Retries the unstaging of volumes that no pod uses. Call it periodically. */
+void csi_unstage_unused(struct csi *c);
+
+/* Appends the names for status.volumesInUse: what is mounted, or about to be. After a failure, the
+ * list is incomplete. */
+bool csi_volumes_in_use(const struct csi *c, cJSON *names, struct error **err);
 
 /* --- between its parts --- */
 void csi_in_use_changed(struct csi *c);
-struct arena;
-/* mount_group: NULL for none. */
-void *csi_capability(struct arena *a, const cJSON *volume, const char *mount_group);
-/* Where a volume is staged: .../globalmount in it. The caller's. */
-char *csi_stage_dir(struct csi *c, const char *driver, const char *handle);
-/* The record of a volume, in vol_data.json of dir. */
-bool csi_record_write(const char *dir, const char *driver, const char *handle, const char *pv,
-                      bool ephemeral, bool block, struct error **err);
-/* Calls fn for each CSI volume below a pod's directory until it returns false; whether it went
- * through. */
-bool csi_record_each(const char *pod_dir, bool (*fn)(void *ctx, const char *dir, const cJSON *data),
-                     void *ctx);
-bool csi_used_by_others(struct csi *c, const char *pod_dir, const char *driver, const char *handle);
-
-cJSON *csi_record_read(const char *dir); /* NULL: there is none */
-/* For how long the record of dir is as it is; a time to come counts as long ago. */
-int64_t csi_record_age_ms(const char *dir);
+/* Where the driver publishes a volume (a pod's, or its record). The caller frees it. */
+char *csi_target_path(const char *dir, const cJSON *volume);
+bool csi_is_read_only(const cJSON *volume);
+/* csi_teardown() for one volume. */
+bool csi_unmount(struct csi *c, const char *dir, struct error **err);
+/* In a pod's record: the size of the volume's file system on this node. */
+#define CSI_RECORD_SIZE "size"
 
 /* A registered driver's client; csi_release() it. NULL with Kubernetes' message when there is no
  * such driver. */
@@ -78,6 +72,7 @@ struct csi_driver {
     int64_t asked_ms; /* monotonic: when it was last asked for max_volumes */
     cJSON *topology;  /* {label: value} */
     bool stages, mount_group, expands, stats, conditions;
+    bool counts_writers; /* SINGLE_NODE_MULTI_WRITER */
 };
 struct csi_driver *csi_driver_get(struct csi *c, const char *name, struct error **err);
 void csi_driver_put(struct csi *c, struct csi_driver *d);
@@ -90,17 +85,13 @@ bool csi_about_driver(struct csi *c, const char *driver, int64_t max_age_ms,
 /* A Secret's keys, decoded; {} without a reference. NULL: it cannot be had. ns: unless it says. */
 cJSON *csi_secrets(struct csi *c, const cJSON *ref, const char *ns, struct error **err);
 /* Has the cluster's controller attached the volume to this node? *context: what it says of it. */
-bool csi_attached(struct csi *c, const cJSON *volume, const struct csi_driver *d, cJSON **context,
+bool csi_attached(struct csi *c, const char *driver, const char *handle, cJSON **context,
                   struct error **err);
-/* The volume's attributes, and of the pod what the CSIDriver (about, may be NULL) asks for;
- * *secrets stays NULL unless tokens belong there. */
+/* The volume's attributes, and of the pod what the CSIDriver (about, may be NULL) asks for. Tokens
+ * that belong among the secrets are added to `secrets`. */
 bool csi_volume_context(struct csi *c, const cJSON *pod, const cJSON *volume, const cJSON *about,
-                        cJSON **context, cJSON **secrets, struct error **err);
+                        cJSON **context, cJSON *secrets, struct error **err);
 
-/* The entries of a message's map of strings, in the arena. type: that of an entry. */
-struct arena;
-void *csi_map(struct arena *a, const cJSON *json, const ProtobufCMessageDescriptor *type,
-              size_t *count);
 /* One call; the answer must be freed by protobuf_c_message_free_unpacked. */
 ProtobufCMessage *csi_call(struct rpc_client *client, const char *method,
                            const ProtobufCMessage *request,

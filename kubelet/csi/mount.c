@@ -1,349 +1,284 @@
-/* Mounts and unmounts a pod's CSI volumes: check the attachment, stage for the node, publish for
- * the pod, apply fsGroup. Teardown unpublishes, and unstages after the last pod. All that it needs
- * is in vol_data.json beside each mount, as in Kubernetes, written before the driver is called. */
-#include "common/base/arena.h"
-#include "common/json/json.h"
-#include "common/client/kube_client.h"
-#include "common/base/log.h"
-#include "common/base/mem.h"
-#include "kubelet/csi/csi.h"
-#include "kubelet/csi/csi.pb-c.h"
-#include "kubelet/files/mounts.h"
-#include "common/linux/remove_tree.h"
-#include "common/tls/sha256.h"
-#include "kubelet/spec/spec.h"
-#include <errno.h>
+/* Mounts a pod's CSI volume: waits for the attachment, stages it for the node, publishes it for the
+ * pod and applies fsGroup. Only a call that returned success counts, whatever is mounted. A
+ * restarted kubelet repeats the calls, which the specification makes idempotent. */
 #include <string.h>
-#include <unistd.h>
+#include "common/base/mem.h"
+#include "common/base/text.h"
+#include "common/json/json.h"
+#include "common/tls/sha256.h"
+#include "kubelet/csi/records.h"
+#include "kubelet/csi/requests.h"
+#include "kubelet/files/mounts.h"
+#include "kubelet/files/volume_lock.h"
+#include "kubelet/spec/spec.h"
 
-/* --- messages --- */
+enum { REPUBLISH_MS = 55000 }; /* running pods are synced once a minute */
 
-/* Every map that protobuf-c generates has entries of its own type but of this one layout. */
-struct map_entry {
-    ProtobufCMessage base;
-    char *key, *value;
-};
-
-void *csi_map(struct arena *a, const cJSON *json, const ProtobufCMessageDescriptor *type,
-                    size_t *count)
-{
-    struct map_entry **entries =
-        arena_alloc(a, ((size_t)cJSON_GetArraySize(json) + 1) * sizeof(*entries));
-    const cJSON *m;
-    *count = 0;
-    cJSON_ArrayForEach(m, json)
-    {
-        if (!cJSON_IsString(m) || !m->string)
-            continue;
-        struct map_entry *e = arena_alloc(a, sizeof(*e));
-        protobuf_c_message_init(type, e);
-        e->key = arena_strdup(a, m->string);
-        e->value = arena_strdup(a, m->valuestring);
-        entries[(*count)++] = e;
-    }
-    return entries;
-}
-
-void *csi_capability(struct arena *a, const cJSON *volume, const char *mount_group)
-{
-    Csi__V1__VolumeCapability *c = arena_alloc(a, sizeof(*c));
-    csi__v1__volume_capability__init(c);
-    if (json_bool(volume, VOLUME_BLOCK, false)) {
-        c->access_type_case = CSI__V1__VOLUME_CAPABILITY__ACCESS_TYPE_BLOCK;
-        c->block = arena_alloc(a, sizeof(*c->block));
-        csi__v1__volume_capability__block_volume__init(c->block);
-    } else {
-        c->access_type_case = CSI__V1__VOLUME_CAPABILITY__ACCESS_TYPE_MOUNT;
-        c->mount = arena_alloc(a, sizeof(*c->mount));
-        csi__v1__volume_capability__mount_volume__init(c->mount);
-        c->mount->fs_type = arena_strdup(a, json_str_or(volume, "csi.fsType", ""));
-        if (mount_group)
-            c->mount->volume_mount_group = arena_strdup(a, mount_group);
-        const cJSON *options = json_get(volume, VOLUME_MOUNT_OPTIONS), *o;
-        c->mount->mount_flags = arena_alloc(a, ((size_t)cJSON_GetArraySize(options) + 1) *
-                                                   sizeof(*c->mount->mount_flags));
-        cJSON_ArrayForEach(o, options)
-        {
-            if (cJSON_IsString(o))
-                c->mount->mount_flags[c->mount->n_mount_flags++] = arena_strdup(a, o->valuestring);
-        }
-    }
-    c->access_mode = arena_alloc(a, sizeof(*c->access_mode));
-    csi__v1__volume_capability__access_mode__init(c->access_mode);
-    const cJSON *modes = json_get(volume, VOLUME_ACCESS_MODES);
-    c->access_mode->mode =
-        json_has_str(modes, "ReadWriteMany")
-            ? CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__MULTI_NODE_MULTI_WRITER
-        : json_has_str(modes, "ReadOnlyMany")
-            ? CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__MULTI_NODE_READER_ONLY
-            : CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__SINGLE_NODE_WRITER;
-    return c;
-}
-
-static bool call_node_service(struct csi_driver *d, const char *method, const void *request,
-                              const ProtobufCMessageDescriptor *answer_type, struct error **err)
-{
-    cleanup_free char *path = mem_printf("/csi.v1.Node/%s", method);
-    ProtobufCMessage *answer = csi_call(d->client, path, request, answer_type, err);
-    if (answer)
-        protobuf_c_message_free_unpacked(answer, NULL);
-    return answer != NULL;
-}
-
-/* --- up --- */
-
-struct setup {
-    struct csi *c;
-    struct csi_driver *d;
+struct mounting {
+    struct csi *csi;
+    const char *dir;
     const cJSON *pod, *volume;
-    const char *handle, *target;
-    char *staged;                /* owned; NULL: not staged */
-    cJSON *attachment, *context; /* owned */
-    cJSON *tokens;               /* owned; of those that go among the secrets */
-    const char *mount_group;
-    bool readonly;
+    cJSON *record;
+    bool is_new;             /* the record is not on the disk yet */
+    bool is_repeat;          /* the volume is published, and containers may be using it */
+    const cJSON *csi_driver; /* NULL if the cluster has no CSIDriver for it */
+    struct csi_request request;
 };
-
-static bool stage(struct setup *s, bool staged, struct error **err)
-{
-    cleanup_arena struct arena a = {0};
-    cleanup_free char *dir = csi_stage_dir(s->c, s->d->name, s->handle);
-    s->staged = mem_printf("%s/globalmount", dir);
-    if (staged)
-        return true;
-    cleanup_json cJSON *secrets =
-        csi_secrets(s->c, json_path(s->volume, "csi.nodeStageSecretRef"), "", err);
-    if (!secrets ||
-        !csi_record_write(dir, s->d->name, s->handle, json_str_or(s->volume, VOLUME_PV, ""), false,
-                          false, err) ||
-        !make_directories(s->staged, 0750, err))
-        return false;
-    Csi__V1__NodeStageVolumeRequest r = CSI__V1__NODE_STAGE_VOLUME_REQUEST__INIT;
-    r.volume_id = (char *)s->handle;
-    r.staging_target_path = s->staged;
-    r.volume_capability = csi_capability(&a, s->volume, s->mount_group);
-    r.publish_context = csi_map(
-        &a, s->attachment, &csi__v1__node_stage_volume_request__publish_context_entry__descriptor,
-        &r.n_publish_context);
-    r.secrets = csi_map(&a, secrets, &csi__v1__node_stage_volume_request__secrets_entry__descriptor,
-                       &r.n_secrets);
-    r.volume_context = csi_map(&a, json_path(s->volume, "csi.volumeAttributes"),
-                              &csi__v1__node_stage_volume_request__volume_context_entry__descriptor,
-                              &r.n_volume_context);
-    return call_node_service(s->d, "NodeStageVolume", &r,
-                             &csi__v1__node_stage_volume_response__descriptor, err);
-}
-
-static bool publish(struct setup *s, struct error **err)
-{
-    cleanup_arena struct arena a = {0};
-    cleanup_json cJSON *secrets =
-        csi_secrets(s->c, json_path(s->volume, "csi.nodePublishSecretRef"),
-                    json_str_or(s->pod, "metadata.namespace", ""), err);
-    if (!secrets)
-        return false;
-    const cJSON *t;
-    cJSON_ArrayForEach(t, s->tokens)
-    {
-        json_map_set_str(secrets, t->string, t->valuestring);
-    }
-    Csi__V1__NodePublishVolumeRequest r = CSI__V1__NODE_PUBLISH_VOLUME_REQUEST__INIT;
-    r.volume_id = (char *)s->handle;
-    r.target_path = (char *)s->target;
-    if (s->staged)
-        r.staging_target_path = s->staged;
-    r.readonly = s->readonly;
-    r.volume_capability = csi_capability(&a, s->volume, s->mount_group);
-    r.publish_context = csi_map(
-        &a, s->attachment, &csi__v1__node_publish_volume_request__publish_context_entry__descriptor,
-        &r.n_publish_context);
-    r.secrets =
-        csi_map(&a, secrets, &csi__v1__node_publish_volume_request__secrets_entry__descriptor,
-               &r.n_secrets);
-    r.volume_context = csi_map(
-        &a, s->context, &csi__v1__node_publish_volume_request__volume_context_entry__descriptor,
-        &r.n_volume_context);
-    return call_node_service(s->d, "NodePublishVolume", &r,
-                             &csi__v1__node_publish_volume_response__descriptor, err);
-}
-
-char *csi_device_path(const char *dir)
-{
-    return mem_printf("%s/device", dir);
-}
 
 char *csi_target_path(const char *dir, const cJSON *volume)
 {
-    return json_bool(volume, VOLUME_BLOCK, false) ? csi_device_path(dir)
-                                                  : mem_printf("%s/mount", dir);
+    return mem_printf("%s/%s", dir, json_bool(volume, VOLUME_BLOCK, false) ? "device" : "mount");
 }
 
-/* Of a volume that is inline in its pod and lives as long. */
-static char *inline_handle(const cJSON *pod, const cJSON *volume)
+/* Makes a call so that its record is right at any moment. After a success, the caller saves the
+ * record as done. */
+static bool call_with_record(bool (*call)(const struct csi_request *, struct error **),
+                             const struct csi_request *request, const char *dir, cJSON *record,
+                             struct error **err)
 {
-    cleanup_free char *all = mem_printf("%s%s%s", json_str_or(volume, "name", ""),
-                                        json_str_or(pod, "metadata.namespace", ""),
-                                        json_str_or(pod, "metadata.uid", ""));
-    cleanup_free char *hash = sha256_hex(all);
-    return mem_printf("csi-%s", hash);
-}
-
-/* Is it time to tell the driver again? Some want that, for content that gets old: the record's own
- * age says when it was told last. */
-static bool republish_due(struct csi *c, const char *dir, const char *driver)
-{
-    enum { REPUBLISH_MS = 55000 }; /* pods are looked at once a minute */
-    if (csi_record_age_ms(dir) < REPUBLISH_MS)
+    bool has_succeeded = csi_record_state(record) == CSI_DONE || json_get(record, "mounted");
+    if (has_succeeded && !json_get(record, "mounted"))
+        json_set_str(record, "mounted", "true");
+    if (!csi_record_save(dir, record, CSI_UNCERTAIN, err))
         return false;
-    cleanup_object struct kube_object *about = NULL;
-    return csi_about_driver(c, driver, REPUBLISH_MS, &about, NULL) && about &&
-           json_bool(about->json, "spec.requiresRepublish", false);
+    struct error *failure = NULL;
+    if (call(request, &failure))
+        return true;
+    if (!has_succeeded && csi_error_is_final(failure))
+        csi_record_save(dir, record, CSI_REFUSED, NULL); /* or it stays uncertain */
+    error_move(err, failure);
+    return false;
+}
+
+static bool stage(const struct mounting *m, struct error **err)
+{
+    cleanup_free char *dir = csi_stage_dir(m->csi, m->record);
+    struct csi_request request = m->request;
+    cleanup_json cJSON *found = NULL;
+    cleanup_json cJSON *wanted = csi_record_new(request.driver->name, request.handle,
+                                                json_str_or(m->volume, VOLUME_PV, ""), false);
+    if (!csi_record_read(dir, wanted, &found, err))
+        return false;
+    if (csi_record_is_confirmed(found) && csi_record_is_in_effect(found, request.staging_path))
+        return true;
+    cJSON *record = found ? found : wanted;
+    cleanup_json cJSON *secrets =
+        csi_secrets(m->csi, json_path(m->volume, "csi.nodeStageSecretRef"), "", err);
+    request.secrets = secrets;
+    request.volume_context = json_path(m->volume, "csi.volumeAttributes");
+    if (!secrets || !make_directories(request.staging_path, 0750, err) ||
+        !call_with_record(csi_node_stage, &request, dir, record, err))
+        return false;
+    csi_record_note_mount(record, request.staging_path);
+    return csi_record_save(dir, record, CSI_DONE, err);
 }
 
 /* fsGroupPolicy, for drivers that do not give the volume to the group themselves. */
-static bool wants_group(const struct setup *s, const cJSON *about)
+static bool needs_fs_group(const struct mounting *m)
 {
-    const char *policy = json_str_or(about, "spec.fsGroupPolicy", "ReadWriteOnceWithFSType");
-    if (s->mount_group || s->readonly || json_bool(s->volume, VOLUME_BLOCK, false))
+    if (m->request.mount_group || m->request.is_read_only ||
+        json_bool(m->volume, VOLUME_BLOCK, false))
         return false;
-    const cJSON *modes = json_get(s->volume, VOLUME_ACCESS_MODES); /* none if it is inline */
-    bool once =
+    const char *policy =
+        json_str_or(m->csi_driver, "spec.fsGroupPolicy", "ReadWriteOnceWithFSType");
+    const cJSON *modes = json_get(m->volume, VOLUME_ACCESS_MODES); /* none if it is inline */
+    bool is_once =
         !modes || json_has_str(modes, "ReadWriteOnce") || json_has_str(modes, "ReadWriteOncePod");
-    return strcmp(policy, "File") == 0 ||
-           (strcmp(policy, "ReadWriteOnceWithFSType") == 0 && once &&
-            *json_str_or(s->volume, "csi.fsType", ""));
+    return same_text(policy, "File") || (same_text(policy, "ReadWriteOnceWithFSType") && is_once &&
+                                         *json_str_or(m->volume, "csi.fsType", ""));
 }
 
-/* about: the CSIDriver; NULL: there is none. mounted: only publishing is to be done again. */
-static bool bring_up(struct setup *s, const char *dir, const cJSON *about, bool mounted,
-                     struct error **err)
+static bool publish(const struct mounting *m, int64_t fs_group, struct error **err)
 {
-    bool ephemeral = !json_str(s->volume, VOLUME_PV);
-    const cJSON *modes = json_path(about, "spec.volumeLifecycleModes");
-    const char *mode = ephemeral ? "Ephemeral" : "Persistent";
-    if (!mounted && modes && !json_has_str(modes, mode)) {
-        error_setf(err, "volume mode \"%s\" not supported by driver %s", mode, s->d->name);
+    cleanup_json cJSON *context = NULL;
+    cleanup_json cJSON *secrets =
+        csi_secrets(m->csi, json_path(m->volume, "csi.nodePublishSecretRef"),
+                    json_str_or(m->pod, "metadata.namespace", ""), err);
+    if (!secrets ||
+        !csi_volume_context(m->csi, m->pod, m->volume, m->csi_driver, &context, secrets, err))
+        return false;
+    struct csi_request request = m->request;
+    request.volume_context = context;
+    request.secrets = secrets;
+    if (m->is_repeat ? !csi_node_publish(&request, err)
+                     : !call_with_record(csi_node_publish, &request, m->dir, m->record, err))
+        return false;
+    csi_record_note_mount(m->record, request.target_path);
+    if (!m->is_repeat && fs_group >= 0 && needs_fs_group(m) &&
+        !volume_give_to_group(request.target_path, m->pod, fs_group, err))
+        return false;
+    return csi_record_save(m->dir, m->record, CSI_DONE, err);
+}
+
+/* A pod's author chooses the attributes of an inline volume, so the driver must agree to that. */
+static bool check_lifecycle_mode(const struct mounting *m, struct error **err)
+{
+    bool is_inline = csi_record_is_inline(m->record);
+    const char *mode = is_inline ? "Ephemeral" : "Persistent";
+    const cJSON *modes = json_path(m->csi_driver, "spec.volumeLifecycleModes");
+    if (modes ? json_has_str(modes, mode) : !is_inline)
+        return true;
+    cleanup_free char *supported = modes ? json_text(modes) : NULL;
+    error_setf(err, "volume mode \"%s\" not supported by driver %s (%s%s)", mode,
+               m->request.driver->name, modes ? "only supports " : "no CSIDriver object",
+               modes ? supported : "");
+    return false;
+}
+
+/* From now on the pod counts as a user of the volume, which is neither unstaged nor detached. */
+static bool add_user(const struct mounting *m, struct error **err)
+{
+    if (json_has_str(json_get(m->volume, VOLUME_ACCESS_MODES), "ReadWriteOncePod")) {
+        cleanup_json cJSON *others = csi_pod_records(m->csi, err);
+        if (!others)
+            return false;
+        if (csi_records_contain(others, m->record)) {
+            error_setf(err, VOLUME_USED_BY_OTHER_POD);
+            return false;
+        }
+    }
+    if (!csi_record_save(m->dir, m->record, CSI_NOT_CALLED, err))
+        return false;
+    csi_in_use_changed(m->csi);
+    return true;
+}
+
+static bool mount_with_driver(struct mounting m, struct error **err)
+{
+    const struct csi_driver *driver = m.request.driver;
+    cleanup_object struct kube_object *about = NULL;
+    if (!csi_about_driver(m.csi, driver->name, 1000, &about, err))
+        return false;
+    m.csi_driver = about ? about->json : NULL;
+    if (!m.is_repeat && !check_lifecycle_mode(&m, err))
+        return false;
+    cleanup_free char *name = csi_record_unique_name(m.record);
+    cleanup_volume_lock struct volume_lock *lock = volume_lock_take(name, VOLUME_LOCK_WAIT_MS, err);
+    if (!lock || (m.is_new && !add_user(&m, err)))
+        return false;
+
+    bool is_persistent = !csi_record_is_inline(m.record);
+    cleanup_json cJSON *attachment = NULL;
+    if (is_persistent && json_bool(m.csi_driver, "spec.attachRequired", true) &&
+        !csi_attached(m.csi, driver->name, m.request.handle, &attachment, err))
+        return false;
+    int64_t fs_group = json_int(m.pod, "spec.securityContext.fsGroup", -1);
+    cleanup_free char *group = mem_printf("%lld", (long long)fs_group);
+    cleanup_free char *staging_path =
+        is_persistent && driver->stages ? csi_staging_path(m.csi, m.record) : NULL;
+    m.request.publish_context = attachment;
+    m.request.mount_group = fs_group >= 0 && driver->mount_group ? group : NULL;
+    m.request.staging_path = staging_path;
+    return (!staging_path || stage(&m, err)) && publish(&m, fs_group, err);
+}
+
+/* The record that a volume gets at its first mount. */
+static cJSON *describe(const cJSON *pod, const cJSON *volume)
+{
+    const char *driver = json_str_or(volume, "csi.driver", ""), *pv = json_str(volume, VOLUME_PV);
+    if (!pv) {
+        const char *name = json_str_or(volume, "name", "");
+        cleanup_free char *identity =
+            mem_printf("%s%s", json_str_or(pod, "metadata.uid", ""), name);
+        cleanup_free char *hash = sha256_hex(identity), *handle = mem_printf("csi-%s", hash);
+        return csi_record_new(driver, handle, name, true);
+    }
+    cJSON *record = csi_record_new(driver, json_str_or(volume, "csi.volumeHandle", ""), pv, false);
+    if (json_bool(volume, VOLUME_BLOCK, false))
+        json_set_bool(record, VOLUME_BLOCK, true);
+    json_set_str(record, CSI_RECORD_SIZE, json_str_or(volume, VOLUME_CLAIM_SIZE, "0"));
+    return record;
+}
+
+/* The directory is named after the PersistentVolume, which may have been replaced since the last
+ * attempt, or after an inline volume, which may have the same name. *record becomes NULL if the
+ * earlier volume was cleaned up. */
+static bool check_same_volume(struct csi *c, const char *dir, cJSON **record, const cJSON *wanted,
+                              struct error **err)
+{
+    if (csi_record_is_inline(*record) != csi_record_is_inline(wanted)) {
+        error_setf(err, "an inline volume of the pod has the name of one of its PersistentVolumes");
         return false;
     }
-    int64_t gid = json_int(s->pod, "spec.securityContext.fsGroup", -1);
-    char group[32];
-    snprintf(group, sizeof(group), "%lld", (long long)gid);
-    s->mount_group = gid >= 0 && s->d->mount_group ? group : NULL;
-    /* What is written first is found again, whatever happens to us meanwhile. */
-    if (!csi_record_write(dir, s->d->name, s->handle,
-                          json_str_or(s->volume, VOLUME_PV, json_str_or(s->volume, "name", "")),
-                          ephemeral, json_bool(s->volume, VOLUME_BLOCK, false), err))
+    if (csi_record_is_inline(wanted) || csi_records_match(*record, wanted))
+        return true;
+    cleanup_free char *target = csi_target_path(dir, *record);
+    if (csi_record_is_in_effect(*record, target)) {
+        error_setf(err,
+                   "the PersistentVolume has been replaced while %s is mounted; delete the pod",
+                   csi_record_handle(*record));
         return false;
-    if (!mounted)
-        csi_in_use_changed(s->c);
-    if (!ephemeral && json_bool(about, "spec.attachRequired", true) &&
-        !csi_attached(s->c, s->volume, s->d, &s->attachment, err))
-        return false;
-    if (!ephemeral && s->d->stages && !stage(s, mounted, err))
-        return false;
-    return csi_volume_context(s->c, s->pod, s->volume, about, &s->context, &s->tokens, err) &&
-           publish(s, err) &&
-           (gid < 0 || !wants_group(s, about) || volume_give_to_group(s->target, s->pod, gid, err));
+    }
+    cJSON_Delete(*record);
+    *record = NULL;
+    return csi_unmount(c, dir, err);
 }
 
-static bool setup(struct csi *c, const char *dir, const char *target, const cJSON *pod,
-                  const cJSON *volume, bool mounted, struct error **err)
+static bool is_republish_due(struct csi *c, const char *dir, const char *driver)
 {
-    const char *driver = json_str_or(volume, "csi.driver", "");
-    cleanup_free char *handle = json_str(volume, VOLUME_PV)
-                                    ? mem_strdup(json_str_or(volume, "csi.volumeHandle", ""))
-                                    : inline_handle(pod, volume);
     cleanup_object struct kube_object *about = NULL;
-    struct setup s = {.c = c, .pod = pod, .volume = volume, .target = target, .handle = handle};
-    s.readonly =
-        json_bool(volume, "csi.readOnly", false) || json_bool(volume, VOLUME_READONLY, false);
-    s.d = csi_driver_get(c, driver, err);
-    bool ok = s.d && csi_about_driver(c, driver, 1000, &about, err) &&
-              bring_up(&s, dir, about ? about->json : NULL, mounted, err);
-    csi_driver_put(c, s.d);
-    free(s.staged);
-    cJSON_Delete(s.attachment);
-    cJSON_Delete(s.context);
-    cJSON_Delete(s.tokens);
-    return ok;
+    return csi_record_age_ms(dir) >= REPUBLISH_MS &&
+           csi_about_driver(c, driver, REPUBLISH_MS, &about, NULL) && about &&
+           json_bool(about->json, "spec.requiresRepublish", false);
 }
 
 bool csi_setup(struct csi *c, const char *dir, const cJSON *pod, const cJSON *volume,
                struct error **err)
 {
+    cleanup_json cJSON *record = NULL, *wanted = describe(pod, volume);
+    if (!csi_record_read(dir, wanted, &record, err) ||
+        (record && !check_same_volume(c, dir, &record, wanted, err)))
+        return false;
+    const char *driver_name = csi_record_driver(wanted);
     cleanup_free char *target = csi_target_path(dir, volume);
-    bool mounted =
-        json_bool(volume, VOLUME_BLOCK, false) ? access(target, F_OK) == 0 : mounted_at(target);
-    if (!mounted)
-        return setup(c, dir, target, pod, volume, false, err);
-    if (!republish_due(c, dir, json_str_or(volume, "csi.driver", "")))
+    bool is_published = csi_record_is_in_effect(record, target);
+    if (is_published && csi_record_is_confirmed(record) && !is_republish_due(c, dir, driver_name))
         return true;
-    /* What is mounted serves on when it cannot be renewed; so do the pod's other volumes. */
+
     cleanup_error struct error *failure = NULL;
-    if (!setup(c, dir, target, pod, volume, true, &failure)) {
+    struct csi_driver *driver = csi_driver_get(c, driver_name, &failure);
+    struct mounting m = {.csi = c,
+                         .dir = dir,
+                         .pod = pod,
+                         .volume = volume,
+                         .record = record ? record : wanted,
+                         .is_new = !record,
+                         .is_repeat = is_published};
+    m.request = (struct csi_request){.driver = driver,
+                                     .handle = csi_record_handle(m.record),
+                                     .volume = volume,
+                                     .target_path = target,
+                                     .is_read_only = csi_is_read_only(volume)};
+    bool ok = driver && mount_with_driver(m, &failure);
+    if (!ok && !is_published) {
+        error_move(err, failure);
+        failure = NULL;
+    } else if (!ok && driver) { /* the pod goes on with what it has */
         const struct kubelet_api *api = csi_config(c)->api;
         cleanup_free char *message =
             mem_printf("MountVolume.SetUp failed for volume \"%s\" : %s",
                        json_str_or(volume, "name", ""), error_message(failure));
         api->event(api->userdata, pod, NULL, "Warning", "FailedMount", message);
     }
-    return true;
+    csi_driver_put(c, driver);
+    return ok || is_published;
 }
 
-/* --- down --- */
-
-static bool unstage(struct csi *c, struct csi_driver *d, const char *handle, struct error **err)
+bool csi_is_read_only(const cJSON *volume)
 {
-    cleanup_free char *dir = csi_stage_dir(c, d->name, handle);
-    cleanup_free char *staged = mem_printf("%s/globalmount", dir);
-    if (access(dir, F_OK) != 0)
-        return true;
-    Csi__V1__NodeUnstageVolumeRequest r = CSI__V1__NODE_UNSTAGE_VOLUME_REQUEST__INIT;
-    r.volume_id = (char *)handle;
-    r.staging_target_path = staged;
-    return call_node_service(d, "NodeUnstageVolume", &r,
-                             &csi__v1__node_unstage_volume_response__descriptor, err) &&
-           remove_tree(dir, err);
+    return json_bool(volume, "csi.readOnly", false) || json_bool(volume, VOLUME_READONLY, false);
 }
 
-struct teardown {
-    struct csi *c;
-    const char *pod_dir;
-    struct error **err;
-    bool any;
-};
-
-static bool take_down(void *ctx, const char *dir, const cJSON *data)
+char *csi_published_path(const char *dir, const cJSON *volume, struct error **err)
 {
-    struct teardown *t = ctx;
-    t->any = true;
-    const char *handle = json_str_or(data, "volumeHandle", "");
-    struct csi_driver *d = csi_driver_get(t->c, json_str_or(data, "driverName", ""), t->err);
-    if (!d)
-        return false; /* it must come back: only it knows what to do */
-    cleanup_free char *target = csi_target_path(dir, data);
-    Csi__V1__NodeUnpublishVolumeRequest r = CSI__V1__NODE_UNPUBLISH_VOLUME_REQUEST__INIT;
-    r.volume_id = (char *)handle;
-    r.target_path = target;
-    bool ok = call_node_service(d, "NodeUnpublishVolume", &r,
-                                &csi__v1__node_unpublish_volume_response__descriptor, t->err);
-    if (ok && mounted_at(target)) {
-        error_setf(t->err, "driver %s left %s mounted", d->name, target);
-        ok = false;
-    }
-    if (ok && d->stages && strcmp(json_str_or(data, "volumeLifecycleMode", ""), "Ephemeral") != 0 &&
-        !csi_used_by_others(t->c, t->pod_dir, d->name, handle))
-        ok = unstage(t->c, d, handle, t->err);
-    ok = ok && remove_tree(dir, t->err);
-    csi_driver_put(t->c, d);
-    return ok;
-}
-
-bool csi_teardown(struct csi *c, const char *pod_dir, struct error **err)
-{
-    struct teardown t = {c, pod_dir, err, false};
-    bool ok = csi_record_each(pod_dir, take_down, &t);
-    if (t.any)
-        csi_in_use_changed(c);
-    return ok;
+    cleanup_json cJSON *record = NULL;
+    if (!csi_record_read(dir, NULL, &record, err))
+        return NULL;
+    char *target = csi_target_path(dir, volume);
+    if (csi_record_is_in_effect(record, target) &&
+        csi_record_is_inline(record) == !json_get(volume, VOLUME_PV))
+        return target;
+    error_setf(err, "the CSI volume \"%s\" is not mounted", json_str_or(volume, "name", ""));
+    free(target);
+    return NULL;
 }

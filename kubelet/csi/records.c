@@ -1,151 +1,209 @@
-/* The vol_data.json beside each staged or published CSI volume, as Kubernetes has it. These files
- * are the only record of what is mounted, so a restart loses nothing: teardown and the Node's
- * status.volumesInUse both work by walking them. */
-#include "common/json/json.h"
-#include "common/base/mem.h"
-#include "common/tls/sha256.h"
-#include "common/base/timefmt.h"
-#include "common/api/volumes.h"
-#include "kubelet/csi/csi.h"
-#include "kubelet/files/atomic.h"
-#include "kubelet/spec/spec.h"
-#include <dirent.h>
-#include <string.h>
+#include "kubelet/csi/records.h"
+#include <pthread.h>
 #include <sys/stat.h>
+#include "common/api/volumes.h"
+#include "common/base/mem.h"
+#include "common/base/text.h"
+#include "common/base/timefmt.h"
+#include "common/json/json.h"
+#include "common/tls/sha256.h"
+#include "kubelet/csi/csi.h"
+#include "kubelet/files/mounts.h"
+#include "kubelet/files/volume_dirs.h"
 
-char *csi_stage_dir(struct csi *c, const char *driver, const char *handle)
+#define RECORD_FILE "%s/vol_data.json"
+#define STAGE_ROOT  "%s/plugins/kubernetes.io/csi"
+
+static const char *const state_names[] = {[CSI_NOT_CALLED] = "NotCalled",
+                                          [CSI_UNCERTAIN] = "Uncertain",
+                                          [CSI_REFUSED] = "Refused",
+                                          [CSI_DONE] = "Done"};
+
+static char process_name[64];
+
+static void name_process(void)
 {
-    cleanup_free char *hash = sha256_hex(handle);
-    return mem_printf("%s/plugins/kubernetes.io/csi/%s/%s", csi_config(c)->root_dir, driver, hash);
+    snprintf(process_name, sizeof(process_name), "%lld-%lld", (long long)time_now_micros(),
+             (long long)time_monotonic_us());
 }
 
-bool csi_record_write(const char *dir, const char *driver, const char *handle, const char *pv,
-                      bool ephemeral, bool block, struct error **err)
+static const char *this_process(void)
 {
-    cleanup_json cJSON *data = cJSON_CreateObject();
-    json_set_str(data, "driverName", driver);
-    json_set_str(data, "volumeHandle", handle);
-    json_set_str(data, "specVolID", pv);
-    json_set_str(data, "volumeLifecycleMode", ephemeral ? "Ephemeral" : "Persistent");
-    if (block)
-        json_set_bool(data, VOLUME_BLOCK, true);
-    cleanup_free char *text = json_text(data);
-    cleanup_free char *path = mem_printf("%s/vol_data.json", dir);
-    return make_directories(dir, 0750, err) &&
-           buf_write_file_atomic(path, text, strlen(text), 0640, err);
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, name_process);
+    return process_name;
+}
+
+cJSON *csi_record_new(const char *driver, const char *handle, const char *name, bool is_inline)
+{
+    cJSON *record = cJSON_CreateObject();
+    json_set_str(record, "driverName", driver);
+    json_set_str(record, "volumeHandle", handle);
+    json_set_str(record, "specVolID", name);
+    json_set_str(record, "volumeLifecycleMode", is_inline ? "Ephemeral" : "Persistent");
+    json_set_str(record, "state", state_names[CSI_NOT_CALLED]);
+    return record;
+}
+
+bool csi_record_read(const char *dir, const cJSON *expected, cJSON **record, struct error **err)
+{
+    cleanup_free char *path = mem_printf(RECORD_FILE, dir);
+    struct error *failure = NULL;
+    if (volume_file_read(path, record, &failure))
+        return true;
+    if (expected && error_is(failure, VOLUME_FILE_DAMAGED)) {
+        *record = json_dup(expected);
+        json_set_str(*record, "state", state_names[CSI_UNCERTAIN]);
+    }
+    error_move(*record ? NULL : err, failure);
+    return *record != NULL;
+}
+
+bool csi_record_save(const char *dir, cJSON *record, enum csi_state state, struct error **err)
+{
+    json_set_str(record, "state", state_names[state]);
+    json_set_str(record, "writtenBy", this_process());
+    cleanup_free char *path = mem_printf(RECORD_FILE, dir);
+    return volume_file_write(path, record, err);
 }
 
 int64_t csi_record_age_ms(const char *dir)
 {
-    cleanup_free char *path = mem_printf("%s/vol_data.json", dir);
+    cleanup_free char *path = mem_printf(RECORD_FILE, dir);
     struct stat st;
     int64_t age = stat(path, &st) == 0 ? time_now_micros() / 1000 - st.st_mtim.tv_sec * 1000 : -1;
     return age < 0 ? INT64_MAX : age;
 }
 
-cJSON *csi_record_read(const char *dir)
+const char *csi_record_driver(const cJSON *record)
 {
-    cleanup_free char *path = mem_printf("%s/vol_data.json", dir);
-    cleanup_buf struct buf text = {0};
-    return buf_read_file(&text, path, NULL) ? json_parse(buf_str(&text), text.len, NULL) : NULL;
+    return json_str_or(record, "driverName", "");
 }
 
-/* Calls fn with each entry's path until it returns false; whether it went through. */
-static bool each_entry(const char *dir, bool (*fn)(void *ctx, const char *path), void *ctx)
+const char *csi_record_handle(const cJSON *record)
 {
-    DIR *d = opendir(dir);
-    bool go_on = true;
-    for (struct dirent *e; d && go_on && (e = readdir(d));) {
-        if (e->d_name[0] == '.')
-            continue;
-        cleanup_free char *path = mem_printf("%s/%s", dir, e->d_name);
-        go_on = fn(ctx, path);
+    return json_str_or(record, "volumeHandle", "");
+}
+
+bool csi_record_is_inline(const cJSON *record)
+{
+    return same_text(json_str_or(record, "volumeLifecycleMode", ""), "Ephemeral");
+}
+
+/* Kubernetes' records have no state, nor have those of 1.37.0-skiff.6 and earlier. They count as
+ * done and not confirmed, so the call is repeated before anything new relies on it. */
+enum csi_state csi_record_state(const cJSON *record)
+{
+    const char *name = json_str_or(record, "state", state_names[CSI_DONE]);
+    for (size_t i = 0; i < ARRAY_LEN(state_names); i++)
+        if (same_text(name, state_names[i]))
+            return (enum csi_state)i;
+    return CSI_UNCERTAIN;
+}
+
+bool csi_record_is_confirmed(const cJSON *record)
+{
+    return csi_record_state(record) == CSI_DONE &&
+           same_text(json_str_or(record, "writtenBy", ""), this_process());
+}
+
+void csi_record_note_mount(cJSON *record, const char *path)
+{
+    json_set_str(record, "mounted", mounted_at(path) ? "true" : "false");
+}
+
+bool csi_record_is_in_effect(const cJSON *record, const char *path)
+{
+    if (same_text(json_str_or(record, "mounted", "true"), "false"))
+        return csi_record_is_confirmed(record);
+    return record && csi_record_state(record) == CSI_DONE && mounted_at(path);
+}
+
+char *csi_record_unique_name(const cJSON *record)
+{
+    return volume_unique_name(csi_record_driver(record), csi_record_handle(record));
+}
+
+char *csi_stage_dir(const struct csi *c, const cJSON *record)
+{
+    cleanup_free char *hash = sha256_hex(csi_record_handle(record));
+    return mem_printf(STAGE_ROOT "/%s/%s", csi_config(c)->root_dir, csi_record_driver(record),
+                      hash);
+}
+
+char *csi_staging_path(const struct csi *c, const cJSON *record)
+{
+    cleanup_free char *dir = csi_stage_dir(c, record);
+    return mem_printf("%s/globalmount", dir);
+}
+
+/* --- all records --- */
+
+static cJSON *read_records(const cJSON *dirs, bool skips_damaged, struct error **err)
+{
+    cJSON *records = cJSON_CreateObject(), *record;
+    const cJSON *dir;
+    cJSON_ArrayForEach (dir, dirs) {
+        struct error *failure = NULL;
+        if (!csi_record_read(dir->valuestring, NULL, &record, &failure) &&
+            !(skips_damaged && error_is(failure, VOLUME_FILE_DAMAGED))) {
+            error_move(err, failure);
+            cJSON_Delete(records);
+            return NULL;
+        }
+        error_free(failure);
+        if (record)
+            cJSON_AddItemToObject(records, dir->valuestring, record);
     }
-    if (d)
-        closedir(d);
-    return go_on;
+    return records;
 }
 
-struct record_fn {
-    bool (*fn)(void *ctx, const char *dir, const cJSON *data);
-    void *ctx;
-};
-
-static bool call_with_record(void *ctx, const char *dir)
+cJSON *csi_pod_records(const struct csi *c, struct error **err)
 {
-    const struct record_fn *f = ctx;
-    cleanup_json cJSON *data = csi_record_read(dir);
-    return !data || f->fn(f->ctx, dir, data);
+    cleanup_json cJSON *dirs = cJSON_CreateArray();
+    return volume_dirs_of_pods(csi_config(c)->root_dir, CSI_PLUGIN, dirs, err)
+               ? read_records(dirs, false, err)
+               : NULL;
 }
 
-/* Calls fn for each CSI volume below a pod's directory until it returns false; whether it went
- * through. */
-bool csi_record_each(const char *pod_dir, bool (*fn)(void *ctx, const char *dir, const cJSON *data),
-                     void *ctx)
+cJSON *csi_stage_records(const struct csi *c, struct error **err)
 {
-    cleanup_free char *folder = mem_printf("%s/volumes/kubernetes.io~csi", pod_dir);
-    struct record_fn f = {fn, ctx};
-    return each_entry(folder, call_with_record, &f);
+    cleanup_json cJSON *dirs = cJSON_CreateArray();
+    cleanup_free char *root = mem_printf(STAGE_ROOT, csi_config(c)->root_dir);
+    return volume_dirs_list_nested(root, "", dirs, err) ? read_records(dirs, true, err) : NULL;
 }
 
-struct user {
-    const char *pod_dir, *driver, *handle;
-};
-
-static bool is_other(void *ctx, const char *dir, const cJSON *data)
+bool csi_records_match(const cJSON *a, const cJSON *b)
 {
-    const struct user *u = ctx;
-    (void)dir;
-    return strcmp(json_str_or(data, "driverName", ""), u->driver) != 0 ||
-           strcmp(json_str_or(data, "volumeHandle", ""), u->handle) != 0;
+    return same_text(csi_record_handle(a), csi_record_handle(b)) &&
+           same_text(csi_record_driver(a), csi_record_driver(b));
 }
 
-static bool pod_uses_others(void *ctx, const char *pod_dir)
+bool csi_records_contain(const cJSON *records, const cJSON *record)
 {
-    const struct user *u = ctx;
-    return !strcmp(pod_dir, u->pod_dir) || csi_record_each(pod_dir, is_other, ctx);
+    const cJSON *other;
+    cJSON_ArrayForEach (other, records)
+        if (csi_records_match(other, record))
+            return true;
+    return false;
 }
 
-bool csi_used_by_others(struct csi *c, const char *pod_dir, const char *driver, const char *handle)
+static void add_names(const cJSON *records, cJSON *names)
 {
-    cleanup_free char *pods = mem_printf("%s/pods", csi_config(c)->root_dir);
-    struct user u = {pod_dir, driver, handle};
-    return !each_entry(pods, pod_uses_others, &u);
+    const cJSON *record;
+    cJSON_ArrayForEach (record, records) {
+        cleanup_free char *name = csi_record_unique_name(record);
+        if (!csi_record_is_inline(record) && !json_has_str(names, name))
+            json_append_str(names, name);
+    }
 }
 
-/* --- what the node uses --- */
-
-static bool add_in_use(void *list, const char *dir, const cJSON *data)
+/* A staged volume's record outlives those of its pods, so the pods' are read first. */
+bool csi_volumes_in_use(const struct csi *c, cJSON *names, struct error **err)
 {
-    (void)dir;
-    if (strcmp(json_str_or(data, "volumeLifecycleMode", ""), "Ephemeral") == 0)
-        return true;
-    cleanup_free char *unique = volume_unique_name(json_str_or(data, "driverName", ""),
-                                                   json_str_or(data, "volumeHandle", ""));
-    if (!json_has_str(list, unique))
-        cJSON_AddItemToArray(list, cJSON_CreateString(unique));
-    return true;
-}
-
-static bool add_pod(void *list, const char *path)
-{
-    return csi_record_each(path, add_in_use, list);
-}
-
-static bool add_staged(void *list, const char *path)
-{
-    return call_with_record(&(struct record_fn){add_in_use, list}, path);
-}
-
-static bool add_driver(void *list, const char *path)
-{
-    return each_entry(path, add_staged, list);
-}
-
-void csi_volumes_in_use(const struct csi *c, cJSON *list)
-{
-    cleanup_free char *pods = mem_printf("%s/pods", csi_config(c)->root_dir);
-    cleanup_free char *staged = mem_printf("%s/plugins/kubernetes.io/csi", csi_config(c)->root_dir);
-    each_entry(pods, add_pod, list);
-    each_entry(staged, add_driver, list);
+    cleanup_json cJSON *published = csi_pod_records(c, err);
+    cleanup_json cJSON *staged = published ? csi_stage_records(c, err) : NULL;
+    add_names(published, names);
+    add_names(staged, names);
+    return staged != NULL;
 }

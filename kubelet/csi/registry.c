@@ -3,8 +3,10 @@
  * the directory. Drivers are reference-counted, as one may leave while it is being called. */
 #include "common/json/json.h"
 #include "common/client/kube_client.h"
+#include "common/base/backoff.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/strmap.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "common/program/features.h"
@@ -165,6 +167,7 @@ static bool query_driver_info(struct csi_driver *d, struct error **err)
         d->stats |= type == CSI__V1__NODE_SERVICE_CAPABILITY__RPC__TYPE__GET_VOLUME_STATS;
         d->conditions |= type == CSI__V1__NODE_SERVICE_CAPABILITY__RPC__TYPE__VOLUME_CONDITION;
         d->mount_group |= type == CSI__V1__NODE_SERVICE_CAPABILITY__RPC__TYPE__VOLUME_MOUNT_GROUP;
+        d->counts_writers |= type == CSI__V1__NODE_SERVICE_CAPABILITY__RPC__TYPE__SINGLE_NODE_MULTI_WRITER;
     }
     return a != NULL;
 }
@@ -184,7 +187,10 @@ static cJSON *drivers_json(struct csi *c)
         cJSON_ArrayForEach(t, d->topology)
         {
             keys = json_ensure_array(e, "topologyKeys");
-            cJSON_AddItemToArray(keys, cJSON_CreateString(t->string));
+            int at = 0; /* sorted, because the driver's map has no order */
+            for (const cJSON *key = keys->child; key && strcmp(key->valuestring, t->string) < 0; key = key->next)
+                at++;
+            json_array_insert(keys, at, cJSON_CreateString(t->string));
         }
         if (d->max_volumes > 0)
             json_set_int(e, "allocatable.count", d->max_volumes);
@@ -219,6 +225,23 @@ static bool write_labels(struct csi *c, struct error **err)
     return answer != NULL;
 }
 
+/* A driver's node ID and topology keys are immutable in the CSINode, so a driver that has changed
+ * them must leave it first. Returns whether any was removed from `drivers`. */
+static bool remove_changed_drivers(cJSON *drivers, const cJSON *published)
+{
+    bool any = false;
+    const cJSON *old;
+    cJSON_ArrayForEach (old, published)
+        for (cJSON *d = drivers->child; d; d = d->next)
+            if (json_equal_at(old, d, "name") &&
+                !(json_equal_at(old, d, "nodeID") && json_equal_at(old, d, "topologyKeys"))) {
+                cJSON_Delete(cJSON_DetachItemViaPointer(drivers, d));
+                any = true;
+                break;
+            }
+    return any;
+}
+
 static bool write_csinode(struct csi *c, struct error **err)
 {
     const struct kubelet_api *api = c->o.api;
@@ -233,9 +256,10 @@ static bool write_csinode(struct csi *c, struct error **err)
         return write_labels(c, err);
     }
     if (known) {
+        bool is_first_step = remove_changed_drivers(drivers, json_path(known, "spec.drivers"));
         json_set(known, "spec.drivers", drivers);
         answer = api->request(api->userdata, "PUT", path, NULL, known, err);
-        return answer && write_labels(c, err);
+        return answer && !is_first_step && write_labels(c, err);
     }
     if (failure->code != 404) {
         cJSON_Delete(drivers);
@@ -293,16 +317,17 @@ static bool add_driver(struct csi *c, const Pluginregistration__PluginInfo *info
         const char *v = info->supported_versions[i];
         version = version || strncmp(v + (*v == 'v'), "1.", 2) == 0;
     }
-    if (!version || !*info->name || *info->endpoint != '/') {
+    const char *endpoint = *info->endpoint ? info->endpoint : socket;
+    if (!version || !*info->name || *endpoint != '/') {
         error_setf(err, "no supported version, name or endpoint of driver \"%s\"", info->name);
         return false;
     }
     struct csi_driver *d = mem_alloc(sizeof(*d));
     d->refs = 1;
     d->name = mem_strdup(info->name);
-    d->endpoint = mem_strdup(info->endpoint);
+    d->endpoint = mem_strdup(endpoint);
     d->socket = mem_strdup(socket);
-    d->client = rpc_client_new(info->endpoint);
+    d->client = rpc_client_new(endpoint);
     if (!query_driver_info(d, err)) {
         driver_free(d);
         return false;
@@ -322,10 +347,12 @@ static bool add_driver(struct csi *c, const Pluginregistration__PluginInfo *info
     pthread_mutex_unlock(&c->lock);
     c->node_due = true;
     log_info("Registered a CSI driver", "driver", d->name, "node", d->node_id);
+    if (c->o.driver_registered)
+        c->o.driver_registered(c->o.userdata);
     return true;
 }
 
-static void register_socket(struct csi *c, const char *socket)
+static bool register_socket(struct csi *c, const char *socket)
 {
     struct rpc_client *client = rpc_client_new(socket);
     Pluginregistration__InfoRequest request = PLUGINREGISTRATION__INFO_REQUEST__INIT;
@@ -340,6 +367,7 @@ static void register_socket(struct csi *c, const char *socket)
     if (failure)
         log_warn("Could not register a plugin", "socket", socket, "err", error_message(failure));
     rpc_client_free(client);
+    return !failure;
 }
 
 static bool known_socket(struct csi *c, const char *socket)
@@ -352,9 +380,11 @@ static bool known_socket(struct csi *c, const char *socket)
     return found;
 }
 
-/* Sockets that came or went. again: a socket whose name we know was made anew. */
-static void scan(struct csi *c, const char *again)
+/* Follows the sockets that came or went. `created` has the names of those that are new, even if the
+ * name is known; each is removed when it has registered. Returns false if any could not register. */
+static bool scan(struct csi *c, struct strmap *created)
 {
+    bool ok = true;
     pthread_mutex_lock(&c->lock);
     for (size_t i = 0; i < c->count;) {
         struct csi_driver *d = c->drivers[i];
@@ -374,11 +404,16 @@ static void scan(struct csi *c, const char *again)
         struct stat st;
         if (e->d_name[0] == '.' || stat(path, &st) != 0 || !S_ISSOCK(st.st_mode))
             continue;
-        if (!known_socket(c, path) || (again && strcmp(again, e->d_name) == 0))
-            register_socket(c, path);
+        if ((known_socket(c, path) && !strmap_has(created, e->d_name)) || register_socket(c, path))
+            strmap_remove(created, e->d_name);
+        else
+            ok = false;
     }
     if (dir)
         closedir(dir);
+    if (ok)
+        strmap_clear(created, NULL);
+    return ok;
 }
 
 static void *watch_plugin_registry(void *arg)
@@ -389,11 +424,14 @@ static void *watch_plugin_registry(void *arg)
     if (notify_fd >= 0)
         inotify_add_watch(notify_fd, c->registry,
                           IN_CREATE | IN_MOVED_TO | IN_DELETE | IN_MOVED_FROM);
-    scan(c, NULL);
+    cleanup_strmap struct strmap created = {0};
+    int failures = !scan(c, &created); /* a plugin may create its socket before it can answer */
     c->node_due = true;
     for (int64_t scanned_ms = time_monotonic_ms();;) {
         cleanup_error struct error *failure = NULL;
         int calm_ms = refresh_volume_limits(c, CALM_MS);
+        if (failures)
+            calm_ms = (int)backoff_delay(250, calm_ms, failures);
         if (c->node_due && write_csinode(c, &failure))
             c->node_due = false;
         if (failure)
@@ -404,21 +442,18 @@ static void *watch_plugin_registry(void *arg)
         int n = poll(fds, 2, c->node_due || expiring ? RETRY_MS : calm_ms);
         if ((n < 0 && errno != EINTR) || fds[0].revents)
             return NULL;
-        if (n == 0 && !c->node_due && time_monotonic_ms() - scanned_ms < CALM_MS)
+        if (n == 0 && !c->node_due && !failures && time_monotonic_ms() - scanned_ms < CALM_MS)
             continue; /* only drivers were due */
         scanned_ms = time_monotonic_ms();
         char events[4096] __attribute__((aligned(__alignof__(struct inotify_event))));
-        cleanup_free char *made = NULL;
         for (ssize_t len; notify_fd >= 0 && (len = read(notify_fd, events, sizeof(events))) > 0;)
             for (char *p = events; p < events + len;) {
                 const struct inotify_event *e = (const void *)p;
-                if (e->mask & (IN_CREATE | IN_MOVED_TO) && e->len) {
-                    free(made);
-                    made = mem_strdup(e->name);
-                }
+                if (e->mask & (IN_CREATE | IN_MOVED_TO) && e->len)
+                    strmap_add(&created, e->name);
                 p += sizeof(*e) + e->len;
             }
-        scan(c, made);
+        failures = scan(c, &created) ? 0 : n > 0 ? 1 : failures + 1;
     }
 }
 

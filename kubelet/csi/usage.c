@@ -3,7 +3,8 @@
 #include "common/base/mem.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/csi/csi.pb-c.h"
-#include <string.h>
+#include "kubelet/csi/records.h"
+#include "kubelet/files/volume_lock.h"
 
 static uint64_t positive(int64_t n)
 {
@@ -30,15 +31,16 @@ static bool node_get_volume_stats(struct csi *c, struct csi_driver *d, const cha
                                   const cJSON *record, struct fs_usage *out, char **abnormal,
                                   struct error **err)
 {
-    const char *handle = json_str_or(record, "volumeHandle", "");
-    cleanup_free char *target = csi_target_path(dir, record);
-    cleanup_free char *stage = csi_stage_dir(c, d->name, handle);
-    cleanup_free char *staged = mem_printf("%s/globalmount", stage);
-    bool ephemeral = strcmp(json_str_or(record, "volumeLifecycleMode", ""), "Ephemeral") == 0;
+    enum { LOCK_WAIT_MS = 1000 };
+    cleanup_free char *name = csi_record_unique_name(record);
+    cleanup_volume_lock struct volume_lock *lock = volume_lock_take(name, LOCK_WAIT_MS, err);
+    cleanup_free char *target = csi_target_path(dir, record), *staged = csi_staging_path(c, record);
+    if (!lock || !csi_record_is_in_effect(record, target))
+        return false;
     Csi__V1__NodeGetVolumeStatsRequest r = CSI__V1__NODE_GET_VOLUME_STATS_REQUEST__INIT;
-    r.volume_id = (char *)handle;
+    r.volume_id = (char *)csi_record_handle(record);
     r.volume_path = target;
-    if (d->stages && !ephemeral)
+    if (d->stages && !csi_record_is_inline(record))
         r.staging_target_path = staged;
     Csi__V1__NodeGetVolumeStatsResponse *a =
         (void *)csi_call(d->client, "/csi.v1.Node/NodeGetVolumeStats", &r.base,
@@ -60,9 +62,10 @@ bool csi_usage(struct csi *c, const char *dir, struct fs_usage *out, char **abno
 {
     *out = (struct fs_usage){0};
     *abnormal = NULL;
-    cleanup_json cJSON *record = csi_record_read(dir);
-    struct csi_driver *d =
-        record ? csi_driver_get(c, json_str_or(record, "driverName", ""), err) : NULL;
+    cleanup_json cJSON *record = NULL;
+    if (!csi_record_read(dir, NULL, &record, err) || !record)
+        return false;
+    struct csi_driver *d = csi_driver_get(c, csi_record_driver(record), err);
     bool ok = d && d->stats && node_get_volume_stats(c, d, dir, record, out, abnormal, err);
     csi_driver_put(c, d);
     return ok;

@@ -262,9 +262,7 @@ static cJSON *status_now(struct node_agent *a, const cJSON *old)
     if (atomic_load(&k->shutting_down))
         tell_shutdown(json_get(status, "conditions"), json_get(old, "conditions"));
     pthread_mutex_unlock(&k->runtime_lock);
-    cJSON *volumes = local_volumes_in_use();
-    if (k->volumes.csi)
-        csi_volumes_in_use(k->volumes.csi, volumes);
+    cJSON *volumes = volumes_in_use(&k->volumes, json_get(old, "volumesInUse"));
     if (cJSON_GetArraySize(volumes) || cJSON_GetArraySize(json_get(old, "volumesInUse")))
         json_set(status, "volumesInUse", volumes);
     else
@@ -643,7 +641,7 @@ static int64_t smaller(int64_t a, int64_t b)
 static void collect_volumes(void *arg)
 {
     struct kubelet *k = arg;
-    local_volumes_collect(&k->volumes);
+    volumes_collect(&k->volumes);
 }
 
 static void *agent_main(void *arg)

@@ -401,7 +401,8 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cleanup_json cJSON *cdi = cJSON_CreateArray();
     cleanup_json cJSON *allocated = allocations_of(k->allocations, p->uid), *annotations = cJSON_CreateObject();
     const cJSON *grants = json_get(allocated, s->name);
-    struct translate_container_input in = {o->json, spec, restart_count, image, &env, &mounts, target_id, .users = {0},
+    cleanup_json cJSON *with_groups = volumes_add_groups(&k->volumes, o->json);
+    struct translate_container_input in = {with_groups ? with_groups : o->json, spec, restart_count, image, &env, &mounts, target_id, .users = {0},
                                            .recursive_read_only = runtime_handler_has_recursive_read_only(k, sandbox->handler)};
     if (target_name && *target_name && !target_id)
         error_setf(&failure, "unable to find target container %s", target_name);

@@ -54,9 +54,15 @@ bool downward_resource(const struct downward_source *s, const cJSON *container, 
 
 /* Members that a pod's volume gets from its claim's PersistentVolume. */
 #define VOLUME_PV            "pv" /* its name */
+#define VOLUME_CLAIM         "claim"
+#define VOLUME_CLAIM_UID     "claimUID"
+#define VOLUME_CLAIM_SIZE    "claimCapacity"
+#define VOLUME_GID           "gid" /* a supplemental group for the pod's containers */
 #define VOLUME_READONLY      "claimReadOnly"
 #define VOLUME_OURS          "localPath" /* its directory is for us to make */
 #define VOLUME_CREATED       "created"   /* that directory has existed */
 #define VOLUME_ACCESS_MODES  "accessModes"
 #define VOLUME_MOUNT_OPTIONS "mountOptions"
 #define VOLUME_BLOCK         "block" /* volumeMode Block: a device */
+#define VOLUME_USED_BY_OTHER_POD                                                                   \
+    "volume uses the ReadWriteOncePod access mode and is already in use by another pod"

@@ -82,7 +82,7 @@ static void ask_drivers(struct kubelet *k, const cJSON *pod, struct strmap *sile
     cJSON_ArrayForEach (v, json_path(pod, "spec.volumes")) {
         if (!volume_type_of(v)->is_claim && !is_polled(v))
             continue;
-        cleanup_json cJSON *volume = volume_resolve(&k->volumes, pod, v, false, NULL);
+        cleanup_json cJSON *volume = volume_resolve(&k->volumes, pod, v, NULL);
         cleanup_free char *dir = is_polled(volume) ? directory_of(k, pod, volume) : NULL;
         const struct pod_volume subject = {
             .node = &k->volumes, .pod = pod, .declared = v, .resolved = volume, .dir = dir};
@@ -165,7 +165,7 @@ void volume_stats_collect(struct kubelet *k, unsigned what, struct pod_stats *p)
         bool own = !volume_type_of(v)->is_claim && !is_polled(v);
         if (!(what & (own ? STATS_DISK : STATS_CLAIMS)))
             continue;
-        cleanup_json cJSON *volume = volume_resolve(&k->volumes, pod, v, false, NULL);
+        cleanup_json cJSON *volume = volume_resolve(&k->volumes, pod, v, NULL);
         cleanup_free char *dir = directory_of(k, pod, volume);
         struct volume_stats s = {0};
         if (!dir || (is_polled(volume) && !recall(k, dir, &s)))

@@ -1,73 +1,175 @@
-/* Volumes that are claims: what stands behind them, as the API has it. */
-#include "common/json/json.h"
-#include "common/base/mem.h"
+/* Finds the PersistentVolume behind a pod's claim. Claims and volumes can be deleted and created
+ * again under the same names, so a pod that starts reads both from the API and never from a cache.
+ * The result is then kept in the pod's directory, and holds for as long as the pod's sandbox runs.
+ */
 #include "common/api/volumes.h"
+#include "common/base/mem.h"
+#include "common/base/number.h"
+#include "common/base/text.h"
+#include "common/client/kube_client.h"
+#include "common/json/json.h"
+#include "kubelet/files/volume_dirs.h"
 #include "kubelet/volume/type.h"
 #include "kubelet/volume/volume.h"
-#include <string.h>
 
-#define STEADY_MS 600000 /* what a bound claim is bound to does not change */
-
-static struct kube_object *bound_claim(const struct volume_node *n, const cJSON *pod, const cJSON *volume, int64_t max_age_ms,
-                                       struct error **err)
+static cJSON *fetch(const struct volume_node *n, const char *resource, const char *ns,
+                    const char *name, struct error **err)
 {
-    bool ephemeral;
-    cleanup_free char *name = pod_volume_claim(pod, volume, &ephemeral);
-    const char *ns = json_str_or(pod, "metadata.namespace", "");
-    cleanup_error struct error *failure = NULL;
-    struct kube_object *claim = object_cache_get(n->objects, "persistentvolumeclaims", ns, name, max_age_ms, &failure);
-    if (!claim)
-        error_setf(err, "error processing PVC %s/%s: failed to fetch PVC from API server: %s", ns, name, error_message(failure));
-    else if (ephemeral && !claim_is_of_pod(claim->json, pod))
-        error_setf(err, "error processing PVC %s/%s: PVC was not created for pod %s/%s (pod is not owner)", ns, name, ns,
-                   json_str_or(pod, "metadata.name", ""));
-    else if (json_str(claim->json, "metadata.deletionTimestamp") && max_age_ms < STEADY_MS)
-        error_setf(err, "error processing PVC %s/%s: PVC is being deleted", ns, name);
-    else if (!claim_is_bound(claim->json) || strcmp(json_str_or(claim->json, "status.phase", ""), "Bound") != 0)
-        error_setf(err, "error processing PVC %s/%s: PVC is not bound", ns, name);
-    else
-        return claim;
-    kube_object_unref(claim);
-    return NULL;
+    cleanup_free char *path = kube_path_new("v1", resource, ns, name, NULL);
+    cJSON *object;
+    kubelet_api_ask(n->api, "GET", path, NULL, &object, err);
+    return object;
 }
 
-cJSON *volume_resolve(const struct volume_node *n, const cJSON *pod, const cJSON *volume, bool fresh, struct error **err)
+static bool check_claim(const struct pod_volume *v, const cJSON *claim, struct error **err)
 {
-    if (!volume_type_of(volume)->is_claim)
-        return json_dup(volume);
-    int64_t age = fresh ? 1000 : STEADY_MS;
-    cleanup_object struct kube_object *claim = bound_claim(n, pod, volume, age, err);
-    if (!claim)
-        return NULL;
-    const char *name = json_str_or(claim->json, "spec.volumeName", "");
-    cleanup_error struct error *failure = NULL;
-    cleanup_object struct kube_object *pv = object_cache_get(n->objects, "persistentvolumes", NULL, name, age, &failure);
-    if (!pv) {
-        error_setf(err, "error processing PVC %s: failed to fetch PV %s from API server: %s", claim->key, name,
-                   error_message(failure));
-        return NULL;
-    }
-    if (!volume_is_bound_to(pv->json, claim->json)) {
-        error_setf(err, "error processing PVC %s: PV %s is bound to another claim", claim->key, name);
-        return NULL;
-    }
+    if (json_get(v->declared, "ephemeral") && !claim_is_of_pod(claim, v->pod))
+        error_setf(err, "PVC was not created for pod %s/%s (pod is not owner)",
+                   json_str_or(v->pod, "metadata.namespace", ""),
+                   json_str_or(v->pod, "metadata.name", ""));
+    else if (v->is_starting && json_str(claim, "metadata.deletionTimestamp"))
+        error_setf(err, "PVC is being deleted");
+    else if (!claim_is_bound(claim) || !same_text(json_str_or(claim, "status.phase", ""), "Bound"))
+        error_setf(err, "PVC is not bound");
+    else
+        return true;
+    return false;
+}
+
+/* A pod with nodeName has not been through the scheduler, and the same path on another node is
+ * another disk. */
+static bool check_node_affinity(const struct pod_volume *v, const cJSON *pv, struct error **err)
+{
+    if (!json_path(pv, "spec.nodeAffinity.required"))
+        return true;
+    const char *name = json_str_or(v->pod, "spec.nodeName", "");
+    cleanup_json cJSON *node = fetch(v->node, "nodes", NULL, name, err);
+    if (!node)
+        return false;
+    if (volume_fits_node(pv, json_path(node, "metadata.labels"), name))
+        return true;
+    error_setf(
+        err,
+        "MountVolume.NodeAffinity check failed for volume \"%s\" : no matching NodeSelectorTerms",
+        json_str_or(pv, "metadata.name", ""));
+    return false;
+}
+
+static cJSON *describe(const cJSON *declared, const cJSON *claim, const cJSON *pv)
+{
+    const cJSON *spec = json_get(pv, "spec"), *annotations = json_path(pv, "metadata.annotations");
+    const char *provisioner = json_map_str(annotations, VOLUME_PROVISIONED_BY);
+    const char *group = json_map_str(annotations, "pv.beta.kubernetes.io/gid");
     cJSON *out = cJSON_CreateObject();
-    json_set_str(out, "name", json_str_or(volume, "name", ""));
-    json_set_str(out, VOLUME_PV, pv->name);
-    json_set_bool(out, VOLUME_READONLY, json_bool(volume, "persistentVolumeClaim.readOnly", false));
-    const char *provisioner = json_map_str(json_path(pv->json, "metadata.annotations"), VOLUME_PROVISIONED_BY);
-    json_set_bool(out, VOLUME_OURS, provisioner && strcmp(provisioner, LOCAL_PROVISIONER) == 0);
-    json_set_bool(out, VOLUME_CREATED, json_map_str(json_path(pv->json, "metadata.annotations"), LOCAL_VOLUME_CREATED) != NULL);
-    json_set_bool(out, VOLUME_BLOCK, strcmp(json_str_or(pv->json, "spec.volumeMode", ""), "Block") == 0);
-    json_set(out, VOLUME_ACCESS_MODES, json_dup(json_path(pv->json, "spec.accessModes")));
-    if (json_path(pv->json, "spec.mountOptions"))
-        json_set(out, VOLUME_MOUNT_OPTIONS, json_dup(json_path(pv->json, "spec.mountOptions")));
+    json_set_str(out, "name", json_str_or(declared, "name", ""));
+    json_set_str(out, VOLUME_PV, json_str_or(pv, "metadata.name", ""));
+    json_set_str(out, VOLUME_CLAIM, json_str_or(claim, "metadata.name", ""));
+    json_set_str(out, VOLUME_CLAIM_UID, json_str_or(claim, "metadata.uid", ""));
+    json_set_str(out, VOLUME_CLAIM_SIZE, json_str_or(claim, "status.capacity.storage", "0"));
+    json_set_bool(out, VOLUME_READONLY,
+                  json_bool(declared, "persistentVolumeClaim.readOnly", false));
+    json_set_bool(out, VOLUME_OURS, provisioner && same_text(provisioner, LOCAL_PROVISIONER));
+    json_set_bool(out, VOLUME_CREATED, json_get(annotations, LOCAL_VOLUME_CREATED) != NULL);
+    json_set_bool(out, VOLUME_BLOCK, same_text(json_str_or(spec, "volumeMode", ""), "Block"));
+    json_set(out, VOLUME_ACCESS_MODES, json_dup(json_get(spec, "accessModes")));
+    if (json_get(spec, "mountOptions"))
+        json_set(out, VOLUME_MOUNT_OPTIONS, json_dup(json_get(spec, "mountOptions")));
+    int64_t gid;
+    if (group && number_parse(group, 0, UINT32_MAX - 1, &gid))
+        json_set_int(out, VOLUME_GID, gid);
     for (size_t i = 0; volume_types[i]; i++) {
-        const cJSON *source = json_get(json_get(pv->json, "spec"), volume_types[i]->field);
+        const cJSON *source = json_get(spec, volume_types[i]->field);
         if (source && volume_types[i]->can_be_persistent)
             json_set(out, volume_types[i]->field, json_dup(source));
     }
     return out;
+}
+
+/* `saved` is the pod's earlier result, or NULL. It serves while the API server does not answer. */
+static cJSON *resolve_claim(const struct pod_volume *v, const char *name, const cJSON *saved,
+                            struct error **err)
+{
+    struct error *failure = NULL;
+    cleanup_json cJSON *claim =
+        fetch(v->node, "persistentvolumeclaims", json_str_or(v->pod, "metadata.namespace", ""),
+              name, &failure);
+    if (claim && !check_claim(v, claim, err))
+        return NULL;
+    const char *pv_name = json_str_or(claim, "spec.volumeName", "");
+    cleanup_json cJSON *pv =
+        claim ? fetch(v->node, "persistentvolumes", NULL, pv_name, &failure) : NULL;
+    if (!pv && saved && (!failure || failure->code == 0 || failure->code >= 500)) {
+        error_free(failure);
+        return json_dup(saved);
+    }
+    if (!pv) {
+        error_wrap(&failure, "failed to fetch %s%s from API server", claim ? "PV " : "PVC",
+                   pv_name);
+        error_move(err, failure);
+        return NULL;
+    }
+    if (!volume_is_bound_to(pv, claim)) {
+        error_setf(err, "PV %s is bound to another claim", pv_name);
+        return NULL;
+    }
+    bool was_mounted = !v->is_starting || same_text(json_str_or(saved, VOLUME_PV, ""), pv_name);
+    return was_mounted || check_node_affinity(v, pv, err) ? describe(v->declared, claim, pv) : NULL;
+}
+
+static char *saved_path(const struct volume_node *n, const cJSON *pod, const cJSON *volume)
+{
+    cleanup_free char *dir = volumes_pod_dir(n, json_str_or(pod, "metadata.uid", ""));
+    return mem_printf("%s/bound-volumes/%s.json", dir, json_str_or(volume, "name", ""));
+}
+
+cJSON *volume_resolve(const struct volume_node *n, const cJSON *pod, const cJSON *volume,
+                      struct error **err)
+{
+    if (!volume_type_of(volume)->is_claim)
+        return json_dup(volume);
+    cleanup_free char *path = saved_path(n, pod, volume);
+    cJSON *saved;
+    if (volume_file_read(path, &saved, err) && !saved)
+        error_setf(err, "the volume \"%s\" is not mounted", json_str_or(volume, "name", ""));
+    return saved;
+}
+
+cJSON *volume_resolve_for_setup(const struct pod_volume *v, struct error **err)
+{
+    cleanup_json cJSON *saved = volume_resolve(v->node, v->pod, v->declared, NULL);
+    if (saved && (!v->is_starting || !volume_type_of(v->declared)->is_claim))
+        return json_dup(saved);
+    cleanup_free char *name = pod_volume_claim(v->pod, v->declared, NULL);
+    cJSON *resolved = resolve_claim(v, name, saved, err);
+    if (!resolved)
+        error_wrap(err, "error processing PVC %s/%s", json_str_or(v->pod, "metadata.namespace", ""),
+                   name);
+    return resolved;
+}
+
+bool volume_save_resolved(const struct pod_volume *v, struct error **err)
+{
+    if (!volume_type_of(v->declared)->is_claim)
+        return true;
+    cleanup_json cJSON *saved = volume_resolve(v->node, v->pod, v->declared, NULL);
+    cleanup_free char *path = saved_path(v->node, v->pod, v->declared);
+    return json_equal(saved, v->resolved) || volume_file_write(path, v->resolved, err);
+}
+
+cJSON *volumes_add_groups(const struct volume_node *n, const cJSON *pod)
+{
+    cJSON *copy = NULL;
+    const cJSON *volume;
+    cJSON_ArrayForEach (volume, json_path(pod, "spec.volumes")) {
+        cleanup_json cJSON *resolved =
+            volume_type_of(volume)->is_claim ? volume_resolve(n, pod, volume, NULL) : NULL;
+        if (!json_get(resolved, VOLUME_GID))
+            continue;
+        copy = copy ? copy : json_dup(pod);
+        cJSON_AddItemToArray(json_ensure_array(copy, "spec.securityContext.supplementalGroups"),
+                             json_dup(json_get(resolved, VOLUME_GID)));
+    }
+    return copy;
 }
 
 static const char *claim_references(const cJSON *volume)

@@ -13,18 +13,12 @@ static bool setup_csi(const struct pod_volume *v, struct error **err)
         return false;
     }
     return csi_setup(csi, v->dir, v->pod, v->resolved, err) &&
-           csi_expand(csi, v->dir, v->pod, v->declared, v->resolved, err);
+           csi_expand(csi, v->dir, v->pod, v->resolved, v->max_age_ms, err);
 }
 
-static char *mount_source(const struct pod_volume *v, struct error **err)
+static char *published_path(const struct pod_volume *v, struct error **err)
 {
-    (void)err;
-    return mem_printf("%s/mount", v->dir);
-}
-
-static char *device_path(const struct pod_volume *v)
-{
-    return csi_device_path(v->dir);
+    return csi_published_path(v->dir, v->resolved, err);
 }
 
 static bool poll_usage(const struct pod_volume *v, struct strmap *silent_servers,
@@ -47,13 +41,14 @@ static bool unpublish_volumes(const struct volume_node *n, const char *pod_uid, 
 
 const struct volume_type csi_volume_type = {
     .field = "csi",
-    .plugin = "kubernetes.io~csi",
+    .plugin = CSI_PLUGIN,
     .can_be_persistent = true,
     .driver_field = "csi.driver",
+    .read_only_field = "csi.readOnly",
     .setup = setup_csi,
     .needs_refresh = true,
-    .mount_source = mount_source,
-    .device_path = device_path,
+    .mount_source = published_path,
+    .device_path = published_path,
     .poll_usage = poll_usage,
     .before_unmount = unpublish_volumes,
 };

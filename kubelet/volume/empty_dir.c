@@ -87,6 +87,8 @@ static bool setup_empty_dir(const struct pod_volume *v, struct error **err)
 {
     const char *dir = v->dir;
     const cJSON *pod = v->pod, *source = json_get(v->resolved, "emptyDir");
+    if (v->is_starting)
+        rmdir(dir); /* if it is empty, an earlier attempt may not have set its permissions */
     bool fresh = access(dir, F_OK) != 0;
     if (!make_directories(dir, 0777, err))
         return false;

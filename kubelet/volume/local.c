@@ -1,31 +1,17 @@
-/* Local PersistentVolumes: directories of this node, bind-mounted into pods. Those of
- * skiff.dev/local-path are created at their first mount, and removed only when no pod has them and
- * the API shows the volume as Released with the reclaim policy Delete.
+/* Local PersistentVolumes: a directory or block device of this node.
  * https://kubernetes.io/docs/concepts/storage/volumes/#local */
-#include "common/linux/durable.h"
-#include "common/json/json.h"
-#include "common/base/log.h"
-#include "common/base/mem.h"
-#include "common/base/sort.h"
-#include "common/base/text.h"
-#include "common/api/volumes.h"
-#include "common/linux/remove_tree.h"
-#include "kubelet/files/mounts.h"
-#include "common/linux/disks.h"
-#include "kubelet/volume/type.h"
-#include "kubelet/volume/volume.h"
-#include <dirent.h>
+#include "kubelet/volume/local.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <unistd.h>
-
-bool bind_mounted(const char *from, const char *to)
-{
-    struct stat a, b;
-    return stat(from, &a) == 0 && stat(to, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
-}
+#include "common/api/volumes.h"
+#include "common/base/mem.h"
+#include "common/base/text.h"
+#include "common/json/json.h"
+#include "common/linux/disks.h"
+#include "kubelet/files/mounts.h"
+#include "kubelet/files/volume_dirs.h"
 
 #define DISKS_RECORD "%s/volume-disks"
 
@@ -44,184 +30,175 @@ void volume_remember_disk(const struct volume_node *n, const char *path)
     disks_remember(record, path);
 }
 
-/* Made for anybody who may have it mounted, as an emptyDir. */
-static bool make_ours(const char *path, struct error **err)
+/* Whether `dir` shows the directory at `path`, or the file system on the device at `path`. */
+static bool is_mounted_from(const char *path, const char *dir)
 {
-    if (access(path, F_OK) == 0)
-        return true;
-    if (!make_directories(path, 0777, err))
+    struct stat source, target;
+    if (stat(path, &source) != 0 || stat(dir, &target) != 0)
         return false;
-    if (chmod(path, 0777) != 0) {
-        error_set_errno(err, errno, "chmod %s", path);
+    if (!S_ISBLK(source.st_mode))
+        return source.st_dev == target.st_dev && source.st_ino == target.st_ino;
+    /* Btrfs reports a device number of its own, so the mount table decides. */
+    cleanup_free char *device = mount_source_at(dir);
+    return device && stat(device, &target) == 0 && S_ISBLK(target.st_mode) &&
+           target.st_rdev == source.st_rdev;
+}
+
+struct volume_lock *local_volume_lock(const char *path, int64_t wait_ms, struct error **err)
+{
+    cleanup_free char *resolved = disks_resolve_path(path);
+    return volume_lock_take(resolved, wait_ms, err);
+}
+
+bool local_volume_find_users(const struct volume_node *n, const char *name, const char *path,
+                             const char *own_dir, struct local_users *users, struct error **err)
+{
+    *users = (struct local_users){0};
+    cleanup_json cJSON *dirs = cJSON_CreateArray();
+    if (!volume_dirs_of_pods(n->root_dir, LOCAL_PLUGIN, dirs, err))
         return false;
+    const cJSON *dir;
+    cJSON_ArrayForEach (dir, dirs) {
+        if (own_dir && same_text(dir->valuestring, own_dir))
+            continue;
+        users->has_name |= same_text(strrchr(dir->valuestring, '/') + 1, name);
+        users->is_mounted |= is_mounted_from(path, dir->valuestring);
     }
     return true;
 }
 
-/* Binds a local volume's directory to dir. *mounted: it was not before. */
-static bool local_volume_setup(const struct volume_node *n, const char *dir, const cJSON *volume, bool *mounted, struct error **err)
+/* Only the first pod sets the group, because a second one would lock the first out. */
+static bool set_fs_group(const struct pod_volume *v, const char *dir, bool is_mounted_elsewhere,
+                         struct error **err)
 {
-    const char *path = json_str_or(volume, "local.path", "");
-    *mounted = false;
-    if (!bind_mounted(path, dir) && !volume_check_disk(n, path, err))
-        return false;
-    if (json_bool(volume, VOLUME_OURS, false)) {
-        bool there = access(path, F_OK) == 0;
-        /* The pod's own mount point shows an earlier use even before the API knows of it. */
-        if (!there && (json_bool(volume, VOLUME_CREATED, false) || access(dir, F_OK) == 0)) {
-            error_setf(err, VOLUME_DATA_MISSING ": %s is missing. Mount its disk or restore it; to start with an empty "
-                            "volume, create it with `mkdir -p -m 777`", path);
+    int64_t gid = json_int(v->pod, "spec.securityContext.fsGroup", -1);
+    if (gid < 0 || json_bool(v->resolved, VOLUME_READONLY, false))
+        return true;
+    if (!is_mounted_elsewhere)
+        return volume_give_to_group(dir, v->pod, gid, err);
+    struct stat st;
+    if (stat(dir, &st) == 0 && st.st_gid != gid) {
+        const struct kubelet_api *api = v->node->api;
+        cleanup_free char *message = mem_printf(
+            "The requested fsGroup is %lld, but the volume %s has GID %lld. The volume may not be shareable.",
+            (long long)gid, json_str_or(v->resolved, VOLUME_PV, ""), (long long)st.st_gid);
+        api->event(api->userdata, v->pod, NULL, "Warning", "AlreadyMountedVolume", message);
+    }
+    return true;
+}
+
+/* Unmounts a pod's local volumes, or the one called `name`. A bind mount shares events with its
+ * source, so unmounting the pod's copy of a disk inside the volume would unmount the disk itself.
+ * Once that link is cut, unmounting no longer reaches the other paths under which the kubelet's
+ * directory may be mounted, so the mounts are found by the end of their paths. */
+static bool unmount_volumes(const char *pod_uid, const char *name, struct error **err)
+{
+    cleanup_free char *part =
+        mem_printf("/%s/volumes/" LOCAL_PLUGIN "/%s%s", pod_uid, name, *name ? "/" : "");
+    cleanup_json cJSON *points = mount_points_containing(part);
+    const cJSON *point;
+    cJSON_ArrayForEach (point, points)
+        if (mount(NULL, point->valuestring, NULL, MS_SLAVE, NULL) != 0 && errno != EINVAL &&
+            errno != ENOENT) {
+            error_set_errno(err, errno, "change the mount propagation of %s", point->valuestring);
             return false;
         }
-        /* What the application syncs in a new volume must not be lost with the volume's directory. */
-        if (!make_ours(path, err) || (!there && !durable_sync_name(path, err)))
-            return false;
-        if (!there && n->local_changed)
-            n->local_changed(n->userdata);
-    }
-    struct stat st;
-    if (stat(path, &st) != 0) {
-        error_setf(err, "path \"%s\" does not exist", path);
-        return false;
-    }
-    if (!S_ISDIR(st.st_mode)) {
-        error_setf(err, "path \"%s\" is not a directory", path);
-        return false;
-    }
-    volume_remember_disk(n, path);
-    if (!make_directories(dir, 0750, err))
-        return false;
-    if (bind_mounted(path, dir))
-        return true;
-    if (mount(path, dir, NULL, MS_BIND | MS_REC, NULL) != 0) {
-        error_set_errno(err, errno, "bind %s to %s", path, dir);
-        return false;
-    }
-    if (!apply_mount_options(dir, json_get(volume, VOLUME_MOUNT_OPTIONS), err)) {
-        umount2(dir, MNT_DETACH);
-        return false;
-    }
-    *mounted = true;
+    cJSON_ArrayForEach (point, points)
+        umount2(point->valuestring, MNT_DETACH | UMOUNT_NOFOLLOW);
     return true;
 }
 
-static bool check_device(const char *path, struct error **err)
+static bool bind_directory(const struct pod_volume *v, const char *path, struct error **err)
 {
-    struct stat st;
-    if (stat(path, &st) == 0 && S_ISBLK(st.st_mode))
+    if (!is_mounted_from(path, v->dir) && mount(path, v->dir, NULL, MS_BIND | MS_REC, NULL) != 0) {
+        error_set_errno(err, errno, "bind %s to %s", path, v->dir);
+        return false;
+    }
+    if (apply_mount_options(v->dir, json_get(v->resolved, VOLUME_MOUNT_OPTIONS), err))
         return true;
-    error_setf(err, "%s is not a block device", path);
+    unmount_volumes(json_str_or(v->pod, "metadata.uid", ""),
+                    json_str_or(v->resolved, VOLUME_PV, ""), NULL);
     return false;
 }
 
-static bool setup_local(const struct pod_volume *v, struct error **err)
+static bool check_source(const struct pod_volume *v, const char *path, struct stat *st,
+                         struct error **err)
 {
-    if (json_bool(v->resolved, VOLUME_BLOCK, false))
-        return check_device(json_str_or(v->resolved, "local.path", ""), err);
-    bool mounted;
-    if (!local_volume_setup(v->node, v->dir, v->resolved, &mounted, err))
+    if (!volume_check_disk(v->node, path, err) ||
+        (json_bool(v->resolved, VOLUME_OURS, false) && !local_path_create(v, path, err)))
         return false;
-    int64_t gid = json_int(v->pod, "spec.securityContext.fsGroup", -1);
-    return !mounted || gid < 0 || json_bool(v->resolved, VOLUME_READONLY, false) ||
-           volume_give_to_group(v->dir, v->pod, gid, err);
+    bool exists = stat(path, st) == 0;
+    if (json_bool(v->resolved, VOLUME_BLOCK, false) && !(exists && S_ISBLK(st->st_mode)))
+        error_setf(err, "%s is not a block device", path);
+    else if (!exists)
+        error_setf(err, "path \"%s\" does not exist", path);
+    else if (!S_ISDIR(st->st_mode) && !S_ISBLK(st->st_mode))
+        error_setf(err, "path \"%s\" is not a directory or a block device", path);
+    else
+        return true;
+    return false;
 }
 
-static char *device_path(const struct pod_volume *v)
+/* Until the pod's sandbox runs, every step is repeated: a mount does not prove those after it. The
+ * directory v->dir marks the pod as a user, also of a volume with volumeMode Block. */
+static bool setup_local(const struct pod_volume *v, struct error **err)
 {
+    const char *path = json_str_or(v->resolved, "local.path", "");
+    if (!v->is_starting && is_mounted_from(path, v->dir))
+        return true;
+    cleanup_volume_lock struct volume_lock *lock =
+        local_volume_lock(path, VOLUME_LOCK_WAIT_MS, err);
+    struct local_users others;
+    struct stat st;
+    if (!lock || !check_source(v, path, &st, err) ||
+        !local_volume_find_users(v->node, json_str_or(v->resolved, VOLUME_PV, ""), path, v->dir,
+                                 &others, err))
+        return false;
+    if (others.has_name && v->is_starting && access(v->dir, F_OK) != 0 &&
+        json_has_str(json_get(v->resolved, VOLUME_ACCESS_MODES), "ReadWriteOncePod")) {
+        error_setf(err, VOLUME_USED_BY_OTHER_POD);
+        return false;
+    }
+    if (!make_directories(v->dir, 0750, err))
+        return false;
+    if (json_bool(v->resolved, VOLUME_BLOCK, false))
+        return true;
+    if (S_ISDIR(st.st_mode))
+        volume_remember_disk(v->node, path);
+    bool ok = S_ISDIR(st.st_mode) ? bind_directory(v, path, err)
+                                  : is_mounted_from(path, v->dir) ||
+                                        local_device_mount(v, path, others.is_mounted, err);
+    return ok && set_fs_group(v, v->dir, others.is_mounted, err);
+}
+
+/* Without the mount, a container would write to the pod's directory, which is deleted with it. */
+static char *mount_source(const struct pod_volume *v, struct error **err)
+{
+    if (mounted_at(v->dir))
+        return mem_strdup(v->dir);
+    error_setf(err, "the local volume \"%s\" is not mounted", json_str_or(v->resolved, "name", ""));
+    return NULL;
+}
+
+static char *device_path(const struct pod_volume *v, struct error **err)
+{
+    (void)err;
     return mem_strdup(json_str_or(v->resolved, "local.path", ""));
+}
+
+static bool unmount_all(const struct volume_node *n, const char *pod_uid, struct error **err)
+{
+    cleanup_free char *pod_dir = volumes_pod_dir(n, pod_uid);
+    cleanup_free char *parent = mem_printf("%s/volumes/" LOCAL_PLUGIN, pod_dir);
+    return (access(parent, F_OK) != 0 && errno == ENOENT) || unmount_volumes(pod_uid, "", err);
 }
 
 const struct volume_type local_volume_type = {
     .field = "local",
-    .plugin = "kubernetes.io~local-volume",
+    .plugin = LOCAL_PLUGIN,
     .can_be_persistent = true,
     .setup = setup_local,
+    .mount_source = mount_source,
     .device_path = device_path,
+    .before_unmount = unmount_all,
 };
-
-/* --- those that we make --- */
-
-static bool is_ours(const char *name)
-{
-    return strncmp(name, "pvc-", 4) == 0;
-}
-
-static size_t list_ours(const char *root, char ***names)
-{
-    DIR *d = opendir(root);
-    size_t count = 0;
-    *names = NULL;
-    for (struct dirent *e; d && (e = readdir(d));) {
-        if (!is_ours(e->d_name))
-            continue;
-        ARRAY_GROW(*names, count);
-        (*names)[count++] = mem_strdup(e->d_name);
-    }
-    if (d)
-        closedir(d);
-    array_sort(*names, count, sizeof(**names), text_compare);
-    return count;
-}
-
-cJSON *local_volumes_in_use(void)
-{
-    char **names;
-    size_t count = list_ours(LOCAL_VOLUMES_DIR, &names);
-    cJSON *list = cJSON_CreateArray();
-    for (size_t i = 0; i < count; i++) {
-        cleanup_free char *text = mem_printf(LOCAL_VOLUME_IN_USE "%s", names[i]);
-        cJSON_AddItemToArray(list, cJSON_CreateString(text));
-        free(names[i]);
-    }
-    free(names);
-    return list;
-}
-
-/* Is it bound into a pod's directory? */
-static bool is_mounted(const struct volume_node *n, const char *name)
-{
-    cleanup_free char *pods = mem_printf("%s/pods", n->root_dir);
-    DIR *d = opendir(pods);
-    bool found = false;
-    for (struct dirent *e; d && !found && (e = readdir(d));) {
-        cleanup_free char *dir = mem_printf("%s/%s/volumes/%s/%s", pods, e->d_name, local_volume_type.plugin, name);
-        found = e->d_name[0] != '.' && access(dir, F_OK) == 0;
-    }
-    if (d)
-        closedir(d);
-    return found;
-}
-
-void local_volumes_collect(const struct volume_node *n)
-{
-    char **names;
-    size_t count = list_ours(LOCAL_VOLUMES_DIR, &names);
-    bool changed = false;
-    if (count)
-        volume_remember_disk(n, LOCAL_VOLUMES_DIR);
-    for (size_t i = 0; i < count; i++) {
-        if (!is_mounted(n, names[i])) {
-            cleanup_free char *path = mem_printf("/api/v1/persistentvolumes/%s", names[i]);
-            cleanup_json cJSON *pv = n->api->request(n->api->userdata, "GET", path, NULL, NULL, NULL);
-            /* Only what the API says to be given up: a volume that it does not know may be one that somebody wants to keep. */
-            bool goes = pv && strcmp(json_str_or(pv, "status.phase", ""), "Released") == 0 &&
-                        strcmp(json_str_or(pv, "spec.persistentVolumeReclaimPolicy", "Retain"), "Delete") == 0 &&
-                        strcmp(json_str_or(pv, "spec.local.path", ""), "") != 0;
-            cleanup_free char *dir = mem_printf(LOCAL_VOLUMES_DIR "/%s", names[i]);
-            cleanup_error struct error *failure = NULL;
-            if (goes && strcmp(json_str_or(pv, "spec.local.path", ""), dir) == 0) {
-                if (remove_tree(dir, &failure)) {
-                    log_info("Removed the directory of a released volume", "volume", names[i]);
-                    changed = true;
-                } else {
-                    log_warn("Could not remove the directory of a released volume", "volume", names[i], "err",
-                             error_message(failure));
-                }
-            }
-        }
-        free(names[i]);
-    }
-    free(names);
-    if (changed && n->local_changed)
-        n->local_changed(n->userdata);
-}

@@ -23,6 +23,7 @@ struct pod_volume {
     /* These are set only for `setup`. */
     const struct downward_source *downward;
     int64_t max_age_ms; /* how old a cached API object may be */
+    bool is_starting;   /* the pod has no running sandbox */
 };
 
 struct volume_usage {
@@ -82,7 +83,7 @@ struct volume_type {
     bool (*mount_by_runtime)(const struct pod_volume *v, const char *subpath, const char *path,
                              struct translate_mounts *out, struct error **err);
     /* Returns the device for volumeMode Block, which the caller frees. */
-    char *(*device_path)(const struct pod_volume *v);
+    char *(*device_path)(const struct pod_volume *v, struct error **err);
 
     /* --- statistics: by default the directory is measured on request --- */
 

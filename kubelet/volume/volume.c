@@ -3,6 +3,10 @@
  * needs only the pod's UID and goes by the directory and the mount table, so it works for pods that
  * the API no longer has. */
 #include "kubelet/volume/volume.h"
+#include "common/api/volumes.h"
+#include "common/base/text.h"
+#include "kubelet/csi/csi.h"
+#include "kubelet/volume/local.h"
 #include "kubelet/credential/pod_certificate.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
@@ -108,10 +112,30 @@ void volumes_count(const struct volume_node *n, const cJSON *pod,
     {
         if (!is_used(pod, v))
             continue;
-        cleanup_json cJSON *volume = volume_resolve(n, pod, v, false, NULL);
+        cleanup_json cJSON *volume = volume_resolve(n, pod, v, NULL);
         cleanup_free char *plugin = plugin_label(volume), *dir = volume ? volume_directory(n, pod, volume) : NULL;
         count(userdata, plugin, dir && (volume_type_of(volume)->may_block ? mounted_at(dir) : access(dir, F_OK) == 0));
     }
+}
+
+/* Backup programs find a pod's block devices in volumeDevices, where Kubernetes links them. */
+static bool link_device(const struct pod_volume *v, struct error **err)
+{
+    const struct volume_type *type = volume_type_of(v->resolved);
+    if (!type->device_path || !json_bool(v->resolved, VOLUME_BLOCK, false))
+        return true;
+    cleanup_free char *pod_dir = volumes_pod_dir(v->node, json_str_or(v->pod, "metadata.uid", ""));
+    cleanup_free char *parent = mem_printf("%s/volumeDevices/%s", pod_dir, type->plugin);
+    cleanup_free char *link = mem_printf("%s/%s", parent, json_str_or(v->resolved, VOLUME_PV, ""));
+    cleanup_free char *device = type->device_path(v, err);
+    if (!device || !make_directories(parent, 0750, err))
+        return false;
+    if (v->is_starting)
+        unlink(link); /* the PersistentVolume may have been replaced */
+    if (symlink(device, link) == 0 || errno == EEXIST)
+        return true;
+    error_set_errno(err, errno, "create %s", link);
+    return false;
 }
 
 bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward, int64_t max_age_ms,
@@ -128,21 +152,22 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
         const char *name = json_str_or(v, "name", "");
         const struct volume_type *declared = volume_type_of(v);
         bool is_set_up_elsewhere = declared->plugin && !declared->setup;
-        if (is_set_up_elsewhere || !is_used(pod, v) || (!all_ok && (!max_age_ms || !declared->has_api_content)))
+        if (is_set_up_elsewhere || !is_used(pod, v) || (!all_ok && !max_age_ms))
             continue;
         int64_t began_us = time_monotonic_us();
         cleanup_error struct error *failure = NULL;
         bool ok = false;
-        cleanup_json cJSON *volume = volume_resolve(n, pod, v, max_age_ms <= 1000, &failure);
+        struct pod_volume subject = {.node = n, .pod = pod, .declared = v, .downward = downward, .is_starting = !max_age_ms};
+        cleanup_json cJSON *volume = volume_resolve_for_setup(&subject, &failure);
         const struct volume_type *type = volume_type_of(volume);
         if (volume && !type->setup) {
             error_setf(&failure, "the volume's source is not supported by this node");
         } else if (volume && mode_fits(pod, volume, &failure)) {
             cleanup_free char *dir = volume_directory(n, pod, volume);
-            const struct pod_volume subject = {.node = n, .pod = pod, .declared = v, .resolved = volume, .dir = dir,
-                                               .downward = downward,
-                                               .max_age_ms = max_age_ms + time_monotonic_ms() - began_ms + 1};
-            ok = type->setup(&subject, &failure);
+            subject.resolved = volume;
+            subject.dir = dir;
+            subject.max_age_ms = max_age_ms + time_monotonic_ms() - began_ms + 1;
+            ok = type->setup(&subject, &failure) && link_device(&subject, &failure) && volume_save_resolved(&subject, &failure);
         }
         cleanup_free char *plugin = plugin_label(volume);
         kubelet_metrics_volume("volume_mount", plugin, ok, began_us);
@@ -156,6 +181,13 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
     return all_ok;
 }
 
+static bool is_read_only(const cJSON *volume)
+{
+    const struct volume_type *type = volume_type_of(volume);
+    return json_bool(volume, VOLUME_READONLY, false) || type->always_read_only ||
+           (type->read_only_field && json_bool(volume, type->read_only_field, false));
+}
+
 static bool add_devices(const struct volume_node *n, const cJSON *pod, const cJSON *container, struct translate_mounts *out,
                         struct error **err)
 {
@@ -164,7 +196,7 @@ static bool add_devices(const struct volume_node *n, const cJSON *pod, const cJS
     {
         const char *name = json_str_or(d, "name", "");
         const cJSON *of_pod = volume_find(pod, name);
-        cleanup_json cJSON *volume = of_pod ? volume_resolve(n, pod, of_pod, false, err) : NULL;
+        cleanup_json cJSON *volume = of_pod ? volume_resolve(n, pod, of_pod, err) : NULL;
         if (of_pod && !volume)
             return false;
         const struct volume_type *type = volume_type_of(volume);
@@ -174,8 +206,10 @@ static bool add_devices(const struct volume_node *n, const cJSON *pod, const cJS
         }
         cleanup_free char *dir = volume_directory(n, pod, volume);
         const struct pod_volume subject = {.node = n, .pod = pod, .declared = of_pod, .resolved = volume, .dir = dir};
-        cleanup_free char *path = type->device_path(&subject);
-        translate_mounts_add(out, path, json_str_or(d, "devicePath", ""), json_bool(volume, VOLUME_READONLY, false), NULL);
+        cleanup_free char *path = type->device_path(&subject, err);
+        if (!path)
+            return false;
+        translate_mounts_add(out, path, json_str_or(d, "devicePath", ""), is_read_only(volume), NULL);
         out->items[out->count - 1].device = true;
     }
     return true;
@@ -192,7 +226,7 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
         index++;
         const char *name = json_str_or(m, "name", ""), *path = json_str_or(m, "mountPath", "");
         const cJSON *of_pod = volume_find(pod, name);
-        cleanup_json cJSON *volume = of_pod ? volume_resolve(n, pod, of_pod, false, err) : NULL;
+        cleanup_json cJSON *volume = of_pod ? volume_resolve(n, pod, of_pod, err) : NULL;
         if (of_pod && !volume)
             return false;
         const struct volume_type *type = volume_type_of(volume);
@@ -228,8 +262,7 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
             free(host);
             host = mem_strdup(bound);
         }
-        bool readonly = json_bool(m, "readOnly", false) || json_bool(volume, VOLUME_READONLY, false) || type->always_read_only ||
-                        (type->read_only_field && json_bool(volume, type->read_only_field, false));
+        bool readonly = json_bool(m, "readOnly", false) || is_read_only(volume);
         translate_mounts_add(out, host, absolute, readonly, json_str(m, "mountPropagation"));
         out->items[out->count - 1].of_api = type->has_api_content && !(subpath && *subpath);
         out->items[out->count - 1].recursive = mount_asks_recursive_read_only(m);
@@ -275,7 +308,7 @@ bool volumes_teardown(const struct volume_node *n, const char *uid, struct error
 {
     pod_certificates_forget(uid);
     cleanup_free char *dir = volumes_pod_dir(n, uid);
-    if (access(dir, F_OK) != 0)
+    if (access(dir, F_OK) != 0 && errno == ENOENT)
         return true;
     cleanup_free char *subpaths = mem_printf("%s/volume-subpaths", dir);
     unmount_below(subpaths); /* binds of what the drivers are about to unmount */
@@ -287,4 +320,30 @@ bool volumes_teardown(const struct volume_node *n, const char *uid, struct error
         if (volume_types[i]->after_unmount && !volume_types[i]->after_unmount(n, uid, err))
             return false;
     return remove_tree(dir, err);
+}
+
+/* --- the whole node --- */
+
+cJSON *volumes_in_use(const struct volume_node *n, const cJSON *before)
+{
+    cJSON *names = cJSON_CreateArray();
+    cleanup_error struct error *failure = NULL;
+    bool has_local = local_path_in_use(n, names, &failure);
+    bool has_csi = !n->csi || csi_volumes_in_use(n->csi, names, has_local ? &failure : NULL);
+    const cJSON *name;
+    cJSON_ArrayForEach (name, before) {
+        bool is_known = cJSON_IsString(name) && (text_after(name->valuestring, LOCAL_VOLUME_IN_USE) ? has_local : has_csi);
+        if (cJSON_IsString(name) && !is_known && !json_has_str(names, name->valuestring))
+            json_append_str(names, name->valuestring);
+    }
+    if (failure)
+        log_debug(1, "Could not list the volumes in use", "err", error_message(failure));
+    return names;
+}
+
+void volumes_collect(const struct volume_node *n)
+{
+    local_path_collect(n);
+    if (n->csi)
+        csi_unstage_unused(n->csi);
 }

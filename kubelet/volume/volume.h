@@ -10,6 +10,7 @@
 
 struct cri;
 struct csi;
+struct pod_volume;
 struct volume_node {
     const char *root_dir; /* "/var/lib/kubelet" */
     const struct kubelet_api *api;
@@ -22,8 +23,8 @@ struct volume_node {
     bool runtime_mounts_images; /* by CRI, as CRI-O does; we mount containerd's snapshots */
 };
 /* Sets up what is missing, but for images, and brings configMap, secret, downwardAPI and projected
- * volumes up to date (objects at most max_age_ms old when it is called). On failure the message is
- * that of Kubernetes' FailedMount event. */
+ * volumes up to date (objects at most max_age_ms old when it is called; 0 for a pod that has no
+ * running sandbox). On failure the message is that of Kubernetes' FailedMount event. */
 bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward,
                     int64_t max_age_ms, struct error **err);
 /* Calls count for each volume that a container uses. present: its directory exists. */
@@ -35,6 +36,9 @@ bool volumes_need_refresh(const cJSON *pod);
 /* A container's volumeMounts and volumeDevices. env: for subPathExpr. */
 bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *container,
                     const struct env_list *env, struct translate_mounts *out, struct error **err);
+/* A copy of the pod whose supplementalGroups include those that its PersistentVolumes ask for, or
+ * NULL if none does. The caller frees it. */
+cJSON *volumes_add_groups(const struct volume_node *n, const cJSON *pod);
 /* A volume that is an image is mounted once for the whole life of its pod. image: the id of one
  * that the runtime has. */
 bool volume_is_image(const cJSON *volume);
@@ -52,23 +56,25 @@ char *volumes_pod_dir(const struct volume_node *n, const char *uid);
 /* The directory that holds the pod's emptyDir volumes. The caller frees it. */
 char *empty_dir_volumes_path(const struct volume_node *n, const char *uid);
 
-/* status.volumesInUse of the node: the directories that the provisioner skiff.dev/local-path has
- * here. */
-cJSON *local_volumes_in_use(void);
-/* Removes those whose volume was released, with the policy Delete. Asks the API. */
-void local_volumes_collect(const struct volume_node *n);
+/* The node's status.volumesInUse, which the caller frees. If the disk cannot be read, all that was
+ * reported `before` stays, because controllers detach or delete what is not listed. */
+cJSON *volumes_in_use(const struct volume_node *n, const cJSON *before);
+/* Unstages CSI volumes that no pod uses, and deletes released local-path volumes. */
+void volumes_collect(const struct volume_node *n);
 
 /* --- used by its own parts --- */
 /* Where a resolved volume is on this node, the caller's; NULL: its kind is not known. */
 char *volume_directory(const struct volume_node *n, const cJSON *pod, const cJSON *volume);
-/* A pod's volume as it is mounted: a copy; claims become what their PersistentVolume says, with the
- * members VOLUME_* more. fresh: the API is asked. NULL: not to be had (yet). */
+/* A copy of a pod's volume as it is mounted. A claim becomes the source of its PersistentVolume,
+ * with the members VOLUME_*; that fails until volume_save_resolved() has been called. */
 cJSON *volume_resolve(const struct volume_node *n, const cJSON *pod, const cJSON *volume,
-                      bool fresh, struct error **err);
+                      struct error **err);
+/* The same for v->declared, but asks the API if the pod is starting or nothing is saved. */
+cJSON *volume_resolve_for_setup(const struct pod_volume *v, struct error **err);
+bool volume_save_resolved(const struct pod_volume *v, struct error **err);
 /* disks_check() and disks_remember() with the kubelet's record. */
 bool volume_check_disk(const struct volume_node *n, const char *path, struct error **err);
 void volume_remember_disk(const struct volume_node *n, const char *path);
-bool bind_mounted(const char *from, const char *to);
 /* The mount option of an emptyDir whose medium is huge pages, caller frees; NULL: the pod does not
  * ask for such pages. */
 char *volume_huge_page_option(const cJSON *pod, const char *medium, struct error **err);
