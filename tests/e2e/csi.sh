@@ -176,7 +176,8 @@ YAML
 check "its pod runs" ready block
 check_output "the driver was asked for a device" '^true$' on worker-1 sh -c "jq -r 'select(.method==\"NodePublishVolume\" and .volumeId==\"vol-block\") | .volumeCapability | has(\"block\")' $LOG | tail -n 1"
 check "the container has it" kn exec block -- test -b /dev/xvda -o -c /dev/xvda
-check "and may write" kn exec block -- sh -c 'echo skiff-block | dd of=/dev/xvda conv=fsync 2>/dev/null'
+check "the pod's directory links to it" on worker-1 test -e "/var/lib/kubelet/pods/$(kn get pod block -o jsonpath='{.metadata.uid}')/volumeDevices/kubernetes.io~csi/e2e-csi-block"
+check "the container may write" kn exec block -- sh -c 'echo skiff-block | dd of=/dev/xvda conv=fsync 2>/dev/null'
 if on worker-1 losetup -j "$DATA/vol-block.img" | grep -q loop; then
     check_output "it reaches what is behind the device" skiff-block on worker-1 head -c 11 "$DATA/vol-block.img"
 fi

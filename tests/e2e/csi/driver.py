@@ -2,6 +2,10 @@
 
 driver.py NAME NODE ROOT DATA LOG: serves NAME below the kubelet's ROOT, keeps volumes in DATA, writes each call to LOG.
 A volume is sick of what stands in DATA/VOLUME.sick.
+The file DATA/VOLUME.METHOD changes a call: "hold" delays it until the file is gone, and a status such as INTERNAL is
+returned instead of its effect. With "late STATUS" it takes effect first. A call that overlaps another for the same volume
+is logged as "Overlap". The file DATA/old takes the capability SINGLE_NODE_MULTI_WRITER away, DATA/node-id changes the
+node's ID, and NodeGetInfo fails while DATA/starting exists.
 The modules csi_pb2 and registration_pb2 come from protoc and kubelet/csi/*.proto.
 """
 import json
@@ -10,6 +14,7 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 from concurrent import futures
 
 import grpc
@@ -19,11 +24,37 @@ from kubelet.csi import registration_pb2 as registration
 
 name, node, root, data, log = sys.argv[1:6]
 lock = threading.Lock()
+busy = []
 
 
 def note(method, request):
     with lock, open(log, "a") as f:
         f.write(json.dumps({"method": method, **MessageToDict(request)}, sort_keys=True) + "\n")
+
+
+def setting(file):
+    try:
+        with open(os.path.join(data, file)) as f:
+            return f.read().strip()
+    except FileNotFoundError:
+        return None
+
+
+def volume_call(method, function):
+    def call(request, context):
+        volume = request.volume_id
+        note("Overlap" if volume in busy else method, request)
+        busy.append(volume)
+        try:
+            while (order := setting(f"{volume}.{method}")) == "hold":
+                time.sleep(0.05)
+            answer = function(request, context) if not order or order.startswith("late ") else None
+            if order:
+                context.abort(grpc.StatusCode[order.split()[-1]], "as the test has ordered")
+            return answer
+        finally:
+            busy.remove(volume)
+    return handler(call, getattr(csi, method + "Request"))
 
 
 def mount(*args):
@@ -53,26 +84,26 @@ def unmount(target):
 
 
 def get_info(request, context):
-    return csi.NodeGetInfoResponse(node_id="id-" + node, max_volumes_per_node=7 if os.path.exists(data + "/more-volumes") else 5,
+    if setting("starting") is not None:
+        note("NodeGetInfo", request)
+        context.abort(grpc.StatusCode.UNAVAILABLE, "starting")
+    return csi.NodeGetInfoResponse(node_id=setting("node-id") or "id-" + node,
+                                   max_volumes_per_node=7 if os.path.exists(data + "/more-volumes") else 5,
                                    accessible_topology=csi.Topology(segments={name + "/node": node}))
 
 
 def get_capabilities(request, context):
     kinds = csi.NodeServiceCapability.RPC
+    newer = [kinds.SINGLE_NODE_MULTI_WRITER] if setting("old") is None else []
     return csi.NodeGetCapabilitiesResponse(capabilities=[
         csi.NodeServiceCapability(rpc=kinds(type=t)) for t in (
-            kinds.STAGE_UNSTAGE_VOLUME, kinds.EXPAND_VOLUME, kinds.GET_VOLUME_STATS, kinds.VOLUME_CONDITION)])
+            kinds.STAGE_UNSTAGE_VOLUME, kinds.EXPAND_VOLUME, kinds.GET_VOLUME_STATS, kinds.VOLUME_CONDITION, *newer)])
 
 
 def get_stats(request, context):
-    note("NodeGetVolumeStats", request)
     usage = [csi.VolumeUsage(unit=csi.VolumeUsage.BYTES, total=1000, used=300, available=700),
              csi.VolumeUsage(unit=csi.VolumeUsage.INODES, total=50, used=20, available=30)]
-    sick = os.path.join(data, request.volume_id + ".sick")
-    message = ""
-    if os.path.exists(sick):
-        with open(sick) as f:
-            message = f.read().strip()
+    message = setting(request.volume_id + ".sick") or ""
     return csi.NodeGetVolumeStatsResponse(usage=usage, volume_condition=csi.VolumeCondition(abnormal=message != "", message=message))
 
 
@@ -90,12 +121,10 @@ def loop_device(volume):
 
 
 def expand(request, context):
-    note("NodeExpandVolume", request)
     return csi.NodeExpandVolumeResponse(capacity_bytes=request.capacity_range.required_bytes)
 
 
 def stage(request, context):
-    note("NodeStageVolume", request)
     if request.volume_id == "broken":
         context.abort(grpc.StatusCode.INTERNAL, "this volume is broken")
     if request.volume_capability.HasField("block"):
@@ -107,7 +136,6 @@ def stage(request, context):
 
 
 def unstage(request, context):
-    note("NodeUnstageVolume", request)
     unmount(request.staging_target_path)
     image = os.path.join(data, request.volume_id + ".img")
     if os.path.exists(image) and loop_device(request.volume_id) != "/dev/zero":
@@ -116,7 +144,6 @@ def unstage(request, context):
 
 
 def publish(request, context):
-    note("NodePublishVolume", request)
     if request.volume_capability.HasField("block"):
         with open(request.target_path, "a"):
             pass
@@ -134,7 +161,6 @@ def publish(request, context):
 
 
 def unpublish(request, context):
-    note("NodeUnpublishVolume", request)
     unmount(request.target_path)
     return csi.NodeUnpublishVolumeResponse()
 
@@ -157,7 +183,7 @@ def serve(socket, service, methods):
     os.makedirs(os.path.dirname(socket), exist_ok=True)
     if os.path.exists(socket):
         os.unlink(socket)
-    server = grpc.server(futures.ThreadPoolExecutor(max_workers=4))
+    server = grpc.server(futures.ThreadPoolExecutor(max_workers=16))
     server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler(service, methods),))
     server.add_insecure_port("unix://" + socket)
     server.start()
@@ -170,12 +196,12 @@ servers = [
     serve(endpoint, "csi.v1.Node", {
         "NodeGetInfo": handler(get_info, csi.NodeGetInfoRequest),
         "NodeGetCapabilities": handler(get_capabilities, csi.NodeGetCapabilitiesRequest),
-        "NodeStageVolume": handler(stage, csi.NodeStageVolumeRequest),
-        "NodeUnstageVolume": handler(unstage, csi.NodeUnstageVolumeRequest),
-        "NodePublishVolume": handler(publish, csi.NodePublishVolumeRequest),
-        "NodeGetVolumeStats": handler(get_stats, csi.NodeGetVolumeStatsRequest),
-        "NodeExpandVolume": handler(expand, csi.NodeExpandVolumeRequest),
-        "NodeUnpublishVolume": handler(unpublish, csi.NodeUnpublishVolumeRequest),
+        "NodeStageVolume": volume_call("NodeStageVolume", stage),
+        "NodeUnstageVolume": volume_call("NodeUnstageVolume", unstage),
+        "NodePublishVolume": volume_call("NodePublishVolume", publish),
+        "NodeGetVolumeStats": volume_call("NodeGetVolumeStats", get_stats),
+        "NodeExpandVolume": volume_call("NodeExpandVolume", expand),
+        "NodeUnpublishVolume": volume_call("NodeUnpublishVolume", unpublish),
     }),
     serve(registry, "pluginregistration.Registration", {
         "GetInfo": handler(plugin_info, registration.InfoRequest),
