@@ -1,5 +1,6 @@
 #include "kubelet/files/mounts.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <ftw.h>
 #include <mntent.h>
 #include <string.h>
@@ -40,26 +41,20 @@ char *mount_source_at(const char *dir)
     return source;
 }
 
-cJSON *mount_points_containing(const char *part)
-{
-    cJSON *points = cJSON_CreateArray();
-    FILE *f = setmntent("/proc/self/mounts", "r");
-    struct mntent e;
-    char line[8192];
-    while (f && getmntent_r(f, &e, line, sizeof(line))) {
-        cleanup_free char *with_slash = mem_printf("%s/", e.mnt_dir);
-        if (strstr(with_slash, part))
-            json_array_insert(points, 0, cJSON_CreateString(e.mnt_dir));
-    }
-    if (f)
-        endmntent(f);
-    return points;
-}
-
 bool mounted_at(const char *dir)
 {
     cleanup_free char *source = mount_source_at(dir);
     return source != NULL;
+}
+
+bool bind_as_slave(const char *from, const char *to)
+{
+    struct mount_attr slave = {.propagation = MS_SLAVE};
+    cleanup_close int tree =
+        open_tree(AT_FDCWD, from, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
+    return tree >= 0 &&
+           mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &slave, sizeof(slave)) == 0 &&
+           move_mount(tree, "", AT_FDCWD, to, MOVE_MOUNT_F_EMPTY_PATH) == 0;
 }
 
 bool apply_mount_options(const char *dir, const cJSON *options, struct error **err)

@@ -11,9 +11,9 @@ bool is_mount_point(const char *dir); /* of another file system than its parent'
 bool mounted_at(const char *dir);
 /* What is mounted there, such as a device, or NULL. The caller frees it. */
 char *mount_source_at(const char *dir);
-/* The mount points whose path, with a slash at its end, contains `part`; the latest mount first.
- * The caller frees the array. */
-cJSON *mount_points_containing(const char *part);
+/* A recursive bind that follows the mounts below `from`, but never changes them. Fails before
+ * Linux 5.12. */
+bool bind_as_slave(const char *from, const char *to);
 /* Does nothing if dir is a mount point already. size: in bytes, or 0 for the kernel's default. */
 bool mount_tmpfs(const char *dir, int64_t size, struct error **err);
 /* Gives a bind mount a PersistentVolume's mountOptions. As with mount(8), those that belong to the

@@ -87,37 +87,32 @@ static bool set_fs_group(const struct pod_volume *v, const char *dir, bool is_mo
     return true;
 }
 
-/* Unmounts a pod's local volumes, or the one called `name`. A bind mount shares events with its
- * source, so unmounting the pod's copy of a disk inside the volume would unmount the disk itself.
- * Once that link is cut, unmounting no longer reaches the other paths under which the kubelet's
- * directory may be mounted, so the mounts are found by the end of their paths. */
-static bool unmount_volumes(const char *pod_uid, const char *name, struct error **err)
+static bool propagates_to_host(const struct pod_volume *v)
 {
-    cleanup_free char *part =
-        mem_printf("/%s/volumes/" LOCAL_PLUGIN "/%s%s", pod_uid, name, *name ? "/" : "");
-    cleanup_json cJSON *points = mount_points_containing(part);
-    const cJSON *point;
-    cJSON_ArrayForEach (point, points)
-        if (mount(NULL, point->valuestring, NULL, MS_SLAVE, NULL) != 0 && errno != EINVAL &&
-            errno != ENOENT) {
-            error_set_errno(err, errno, "change the mount propagation of %s", point->valuestring);
-            return false;
-        }
-    cJSON_ArrayForEach (point, points)
-        umount2(point->valuestring, MNT_DETACH | UMOUNT_NOFOLLOW);
-    return true;
+    cleanup_pod_containers struct pod_container_list all = {0};
+    pod_containers(v->pod, &all);
+    const cJSON *entry;
+    for (size_t i = 0; i < all.count; i++)
+        cJSON_ArrayForEach (entry, json_get(all.items[i].spec, "volumeMounts"))
+            if (json_equal_at(entry, v->declared, "name") &&
+                same_text(json_str_or(entry, "mountPropagation", ""), "Bidirectional"))
+                return true;
+    return false;
 }
 
+/* After an ordinary bind, unmounting the pod's copy of a disk inside the volume would unmount the
+ * disk itself. */
 static bool bind_directory(const struct pod_volume *v, const char *path, struct error **err)
 {
-    if (!is_mounted_from(path, v->dir) && mount(path, v->dir, NULL, MS_BIND | MS_REC, NULL) != 0) {
+    bool is_bound =
+        is_mounted_from(path, v->dir) || (!propagates_to_host(v) && bind_as_slave(path, v->dir));
+    if (!is_bound && mount(path, v->dir, NULL, MS_BIND | MS_REC, NULL) != 0) {
         error_set_errno(err, errno, "bind %s to %s", path, v->dir);
         return false;
     }
     if (apply_mount_options(v->dir, json_get(v->resolved, VOLUME_MOUNT_OPTIONS), err))
         return true;
-    unmount_volumes(json_str_or(v->pod, "metadata.uid", ""),
-                    json_str_or(v->resolved, VOLUME_PV, ""), NULL);
+    umount2(v->dir, MNT_DETACH);
     return false;
 }
 
@@ -186,13 +181,6 @@ static char *device_path(const struct pod_volume *v, struct error **err)
     return mem_strdup(json_str_or(v->resolved, "local.path", ""));
 }
 
-static bool unmount_all(const struct volume_node *n, const char *pod_uid, struct error **err)
-{
-    cleanup_free char *pod_dir = volumes_pod_dir(n, pod_uid);
-    cleanup_free char *parent = mem_printf("%s/volumes/" LOCAL_PLUGIN, pod_dir);
-    return (access(parent, F_OK) != 0 && errno == ENOENT) || unmount_volumes(pod_uid, "", err);
-}
-
 const struct volume_type local_volume_type = {
     .field = "local",
     .plugin = LOCAL_PLUGIN,
@@ -200,5 +188,4 @@ const struct volume_type local_volume_type = {
     .setup = setup_local,
     .mount_source = mount_source,
     .device_path = device_path,
-    .before_unmount = unmount_all,
 };
