@@ -152,7 +152,8 @@ static bool delete_object(struct gc *gc, const char *path, const cJSON *live, co
                           struct error **err)
 {
     cleanup_error struct error *e = NULL;
-    bool gone = delete_if_unchanged(gc->deletions->client, path, live, policy, &e);
+    bool gone = delete_observed(gc->deletions->client, path, live,
+                                (struct deletion){.propagation = policy}, &e);
     log_debug(2, "Deleted an object", "path", path, "policy", policy, "err", error_message(e));
     return gone || set_error(err, &e);
 }

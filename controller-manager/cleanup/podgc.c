@@ -37,7 +37,7 @@ static bool remove_pod(struct controller *c, const struct kube_object *pod, cons
                                                    "PodGC: unscheduled terminating pod", &e)
                  : patch_pod_condition(c->client, pod->json, terminal ? NULL : "Failed",
                                        "DisruptionTarget", "True", "DeletionByPodGC", message, &e);
-    if (marked && delete_pod(c->client, pod->json, 0, &e))
+    if (marked && delete_pod(c->client, pod->json, true, &e))
         return true;
     log_warn("Cannot remove a pod", "pod", pod->key, "err", error_message(e));
     return false;

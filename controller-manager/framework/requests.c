@@ -22,9 +22,7 @@ cJSON *update_status(struct kube_client *c, const char *api_version, const char 
 cJSON *update_object(struct kube_client *c, const char *api_version, const char *resource,
                      const cJSON *object, struct error **err)
 {
-    const char *ns = meta_ns(object);
-    cleanup_free char *path =
-        kube_path_new(api_version, resource, *ns ? ns : NULL, meta_name(object), NULL);
+    cleanup_free char *path = object_path(api_version, resource, object);
     return kube_update(c, path, object, err);
 }
 
@@ -57,39 +55,24 @@ bool write_settled(bool done, struct error **e, const char *fine, struct error *
     return false;
 }
 
+char *object_path(const char *api_version, const char *resource, const cJSON *object)
+{
+    const char *ns = meta_ns(object);
+    return kube_path_new(api_version, resource, *ns ? ns : NULL, meta_name(object), NULL);
+}
+
 bool set_finalizer(struct kube_client *c, const char *api_version, const char *resource,
                    const cJSON *object, const char *finalizer, bool wanted, struct error **err)
 {
+    cleanup_free char *path = object_path(api_version, resource, object);
+    if (!wanted)
+        return remove_finalizer(c, path, object, finalizer, FINALIZER_BY_UPDATE, NULL, err);
     cleanup_json cJSON *updated = json_dup(object);
-    cJSON *list = json_ensure_array(updated, "metadata.finalizers"), *f = list->child;
-    while (f) {
-        cJSON *next = f->next;
-        if (cJSON_IsString(f) && !strcmp(f->valuestring, finalizer))
-            cJSON_Delete(cJSON_DetachItemViaPointer(list, f));
-        f = next;
-    }
-    if (wanted)
-        cJSON_AddItemToArray(list, cJSON_CreateString(finalizer));
+    if (!meta_has_finalizer(object, finalizer))
+        json_append_str(json_ensure_array(updated, "metadata.finalizers"), finalizer);
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *answer = update_object(c, api_version, resource, updated, &e);
+    cleanup_json cJSON *answer = kube_update(c, path, updated, &e);
     return write_settled(answer != NULL, &e, "NotFound", err);
-}
-
-bool remove_finalizer(struct kube_client *c, const char *api_version, const char *resource, const cJSON *object, const char *finalizer,
-                      unsigned long long *version, struct error **err)
-{
-    cleanup_json cJSON *patch = cJSON_CreateObject();
-    json_set_str(patch, "metadata.uid", meta_uid(object));
-    cJSON *list = cJSON_CreateArray();
-    cJSON_AddItemToArray(list, cJSON_CreateString(finalizer));
-    json_map_set(json_get(patch, "metadata"), "$deleteFromPrimitiveList/finalizers", list);
-    const char *ns = meta_ns(object);
-    cleanup_free char *path = kube_path_new(api_version, resource, *ns ? ns : NULL, meta_name(object), NULL);
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *answer = kube_request(c, "PATCH", path, "application/strategic-merge-patch+json", patch, &e);
-    if (answer)
-        *version = meta_version(answer);
-    return write_settled(answer || kube_error_is(e, "Conflict"), &e, "NotFound", err);
 }
 
 bool refused_by_namespace_end(const struct error *e)
@@ -184,29 +167,8 @@ bool patch_pod_condition(struct kube_client *c, const cJSON *pod, const char *ph
     return write_settled(answer != NULL, &e, "NotFound", err);
 }
 
-bool delete_if_unchanged(struct kube_client *c, const char *path, const cJSON *object,
-                         const char *propagation, struct error **err)
+bool delete_pod(struct kube_client *c, const cJSON *pod, bool force, struct error **err)
 {
-    cleanup_json cJSON *options = cJSON_CreateObject();
-    json_set_str(options, "kind", "DeleteOptions");
-    json_set_str(options, "apiVersion", "v1");
-    json_set_str(options, "preconditions.uid", meta_uid(object));
-    json_set_str(options, "preconditions.resourceVersion",
-                 json_str(object, "metadata.resourceVersion"));
-    json_set_str(options, "propagationPolicy", propagation);
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *answer = kube_request(c, "DELETE", path, NULL, options, &e);
-    return write_settled(answer != NULL, &e, "NotFound", err);
-}
-
-bool delete_pod(struct kube_client *c, const cJSON *pod, int64_t grace_seconds, struct error **err)
-{
-    cleanup_free char *path = kube_path_new("v1", "pods", meta_ns(pod), meta_name(pod), NULL);
-    cleanup_error struct error *e = NULL;
-    if (kube_delete(c, path, meta_uid(pod), grace_seconds, NULL, &e) ||
-        kube_error_is(e, "NotFound"))
-        return true;
-    error_move(err, e);
-    e = NULL;
-    return false;
+    cleanup_free char *path = object_path("v1", "pods", pod);
+    return delete_observed(c, path, pod, (struct deletion){.any_version = true, .force = force}, err);
 }

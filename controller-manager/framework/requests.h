@@ -4,6 +4,7 @@
 #include "common/client/informer.h"
 #include "common/client/kube_client.h"
 #include "common/client/recorder.h"
+#include "common/client/removal.h"
 
 /* PUT .../status. Returns the object as stored, or NULL. */
 cJSON *update_status(struct kube_client *c, const char *api_version, const char *resource,
@@ -14,12 +15,8 @@ cJSON *update_object(struct kube_client *c, const char *api_version, const char 
 /* Writes a finalizer, or its absence, on the version that is known. True if the object is gone. */
 bool set_finalizer(struct kube_client *c, const char *api_version, const char *resource,
                    const cJSON *object, const char *finalizer, bool wanted, struct error **err);
-/* Takes a finalizer of an object of a built-in kind away, whatever else changes of the object at
- * the same time. True if the object is gone, or another one has its name. *version gets the version
- * that was written, or stays as it is. */
-bool remove_finalizer(struct kube_client *c, const char *api_version, const char *resource,
-                      const cJSON *object, const char *finalizer, unsigned long long *version,
-                      struct error **err);
+/* The path of an object. The caller frees it. */
+char *object_path(const char *api_version, const char *resource, const cJSON *object);
 /* How a write ended that is as good when it was refused for the reason `fine` ("NotFound": nobody
  * is left to be written; NULL: no refusal is good). Otherwise false, and *e goes to err. */
 bool write_settled(bool done, struct error **e, const char *fine, struct error **err);
@@ -37,11 +34,7 @@ cJSON *create_pod(struct kube_client *c, cJSON *pod, struct error **err);
 bool patch_pod_condition(struct kube_client *c, const cJSON *pod, const char *phase,
                          const char *type, const char *status, const char *reason,
                          const char *message, struct error **err);
-/* Fails with a Conflict if the stored object is newer than this one. True if it is gone already.
- * The propagation policy may be NULL. */
-bool delete_if_unchanged(struct kube_client *c, const char *path, const cJSON *object,
-                         const char *propagation, struct error **err);
-bool delete_pod(struct kube_client *c, const cJSON *pod, int64_t grace_seconds,
-                struct error **err); /* true if gone already */
+/* delete_observed() of a pod in any version, since its kubelet changes it all the time. */
+bool delete_pod(struct kube_client *c, const cJSON *pod, bool force, struct error **err);
 /* Reads one object. Several of Kubernetes' default roles may list a resource but not get it. */
 cJSON *get_or_list(struct kube_client *c, const char *path, struct error **err);

@@ -109,7 +109,7 @@ static bool evict_user(struct controller *c, const char *ns, const cJSON *user, 
     bool done = patch_pod_condition(c->client, pod->json, NULL, "DisruptionTarget", "True",
                                     "DeletionByDeviceTaintManager",
                                     "Device Taint manager: deleting due to NoExecute taint", err) &&
-                delete_pod(c->client, pod->json, -1, err);
+                delete_pod(c->client, pod->json, false, err);
     *evicted += done;
     return done;
 }

@@ -78,7 +78,7 @@ static bool evict(struct controller *c, const struct kube_object *pod, struct er
     return patch_pod_condition(c->client, pod->json, NULL, "DisruptionTarget", "True",
                                "DeletionByTaintManager",
                                "Taint manager: deleting due to NoExecute taint", err) &&
-           delete_pod(c->client, pod->json, -1, err);
+           delete_pod(c->client, pod->json, false, err);
 }
 
 static bool sync_pod_eviction(struct controller *c, const char *key, struct error **err)

@@ -31,7 +31,7 @@ bool pod_control_delete(const struct pod_control *p, const cJSON *pod, struct er
 {
     cleanup_free char *key = mem_printf("%s/%s", meta_ns(pod), meta_name(pod));
     cleanup_error struct error *e = NULL;
-    if (delete_pod(p->client, pod, -1, &e)) {
+    if (delete_pod(p->client, pod, false, &e)) {
         expectations_deleted(p->expectations, p->owner->key, key, meta_uid(pod));
         recorder_event(p->recorder, p->owner->json, "Normal", "SuccessfulDelete", "Deleted pod: %s",
                        meta_name(pod));

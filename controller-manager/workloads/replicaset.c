@@ -90,14 +90,14 @@ static bool create_one(void *ctx, int i, struct error **err)
     return pod_control_create(x->pods, pod, err);
 }
 
-struct deletion {
+struct scale_down {
     const struct pod_control *pods;
     const struct kube_object_list *victims;
 };
 
 static bool delete_one(void *ctx, int i, struct error **err)
 {
-    const struct deletion *x = ctx;
+    const struct scale_down *x = ctx;
     return pod_control_delete(x->pods, x->victims->items[i]->json, err);
 }
 
@@ -164,7 +164,7 @@ static bool manage_replicas(struct controller *c, const struct kube_object *set,
         run_slow_start((int)missing, create_one, &x, &e);
         return write_settled(!e || refused_by_namespace_end(e), &e, NULL, err);
     }
-    struct deletion x = {.pods = &control, .victims = victims};
+    struct scale_down x = {.pods = &control, .victims = victims};
     struct error *e = NULL;
     log_debug(2, "Too many replicas", "set", set->key, "deleting", log_int((long long)victims->count));
     run_parallel((int)victims->count, delete_one, &x, &e);

@@ -157,7 +157,9 @@ static void keep_failures(const struct look *x, struct failures f)
 static bool remove_tracking(struct look *x, const cJSON *pod, struct error **err)
 {
     unsigned long long version = 0;
-    if (!remove_finalizer(x->c->client, "v1", "pods", pod, JOB_TRACKING, &version, err))
+    cleanup_free char *path = object_path("v1", "pods", pod);
+    if (!remove_finalizer(x->c->client, path, pod, JOB_TRACKING, FINALIZER_OF_ANY_VERSION, &version,
+                          err))
         return false;
     if (version)
         expectations_wrote(x->jobs->pod_writes, x->job->key, version);

@@ -66,9 +66,11 @@ static bool sync_orphan_pod(struct controller *c, const char *key, struct error 
 {
     struct orphans *s = c->state;
     cleanup_object struct kube_object *pod = informer_get(s->pods, key);
-    unsigned long long version;
-    return !pod || !is_orphan(s, pod->json) ||
-           remove_finalizer(c->client, "v1", "pods", pod->json, JOB_TRACKING, &version, err);
+    if (!pod || !is_orphan(s, pod->json))
+        return true;
+    cleanup_free char *path = object_path("v1", "pods", pod->json);
+    return remove_finalizer(c->client, path, pod->json, JOB_TRACKING, FINALIZER_OF_ANY_VERSION,
+                            NULL, err);
 }
 
 static void setup_orphan_pods(struct controller *c)

@@ -188,7 +188,7 @@ static void record_deletion(const struct stateful_control *c, const cJSON *pod,
 bool stateful_delete_pod(const struct stateful_control *c, const cJSON *pod, struct error **err)
 {
     cleanup_error struct error *e = NULL;
-    bool gone = delete_pod(c->client, pod, -1, &e) ||
+    bool gone = delete_pod(c->client, pod, false, &e) ||
                 kube_error_is(e, "Conflict"); /* another has its name already */
     record_deletion(c, pod, gone ? NULL : e);
     return write_settled(gone, &e, NULL, err);
@@ -199,7 +199,7 @@ bool stateful_delete_unchanged_pod(const struct stateful_control *c, const cJSON
 {
     cleanup_error struct error *e = NULL;
     cleanup_free char *path = kube_path_new("v1", "pods", c->set->ns, meta_name(pod), NULL);
-    bool gone = delete_if_unchanged(c->client, path, pod, NULL, &e);
+    bool gone = delete_observed(c->client, path, pod, (struct deletion){0}, &e);
     if (!kube_error_is(e, "Conflict"))
         record_deletion(c, pod, e);
     return write_settled(gone, &e, NULL, err);
