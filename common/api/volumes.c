@@ -45,14 +45,14 @@ bool volume_is_bound_to(const cJSON *volume, const cJSON *claim)
     return volume_names_claim(volume, claim) && *json_str_or(volume, "spec.claimRef.uid", "");
 }
 
-const char *volume_mismatch(const cJSON *volume, const cJSON *claim)
+static const char *find_mismatch(const cJSON *volume, const cJSON *claim, bool in_any_class)
 {
     struct quantity has = {0}, wants = {0};
     quantity_parse(json_str_or(volume, "spec.capacity.storage", "0"), &has);
     quantity_parse(json_str_or(claim, "spec.resources.requests.storage", "0"), &wants);
     if (has.nano < wants.nano)
         return "requested PV is too small";
-    if (strcmp(volume_class(volume, NULL), volume_class(claim, NULL)) != 0)
+    if (!in_any_class && strcmp(volume_class(volume, NULL), volume_class(claim, NULL)) != 0)
         return "storageClassName does not match";
     if (strcmp(json_str_or(volume, "spec.volumeAttributesClassName", ""),
                json_str_or(claim, "spec.volumeAttributesClassName", "")) != 0)
@@ -68,6 +68,11 @@ const char *volume_mismatch(const cJSON *volume, const cJSON *claim)
     return NULL;
 }
 
+const char *volume_mismatch(const cJSON *volume, const cJSON *claim)
+{
+    return find_mismatch(volume, claim, false);
+}
+
 struct kube_object *volume_best(const struct kube_object_list *volumes, const cJSON *claim, bool delayed,
                                 bool (*usable)(void *ctx, const struct kube_object *volume), void *ctx)
 {
@@ -78,12 +83,11 @@ struct kube_object *volume_best(const struct kube_object_list *volumes, const cJ
     for (size_t i = 0; i < volumes->count; i++) {
         struct kube_object *v = volumes->items[i];
         const char *phase = json_str_or(v->json, "status.phase", "");
-        if (json_str(v->json, "metadata.deletionTimestamp") || volume_mismatch(v->json, claim) ||
-            (usable && !usable(ctx, v)))
+        bool reserved = json_path(v->json, "spec.claimRef") != NULL;
+        if ((reserved && !volume_names_claim(v->json, claim)) || json_str(v->json, "metadata.deletionTimestamp") ||
+            find_mismatch(v->json, claim, reserved) || (usable && !usable(ctx, v)))
             continue;
-        if (json_path(v->json, "spec.claimRef")) {
-            if (!volume_names_claim(v->json, claim))
-                continue;
+        if (reserved) {
             best = v; /* made for this claim */
             break;
         }

@@ -12,6 +12,7 @@
 #define CLAIM_SELECTED_NODE   "volume.kubernetes.io/selected-node"
 #define CLAIM_PROVISIONER     "volume.kubernetes.io/storage-provisioner"
 #define CLASS_IS_DEFAULT      "storageclass.kubernetes.io/is-default-class"
+#define VOLUME_PROTECTION     "kubernetes.io/pv-protection" /* a finalizer */
 /* Directories of a node as volumes: the controller makes the PersistentVolume, the node's kubelet
  * the directory. */
 #define LOCAL_PROVISIONER "skiff.dev/local-path"
@@ -35,9 +36,10 @@ bool volume_names_claim(const cJSON *volume, const cJSON *claim);
 bool volume_is_bound_to(const cJSON *volume, const cJSON *claim);
 /* Why the claim cannot have it, in Kubernetes' words; NULL when it can. */
 const char *volume_mismatch(const cJSON *volume, const cJSON *claim);
-/* The smallest volume that the claim can have and nobody else has, first of all one that names it.
- * delayed: the claim waits for its pod, only volumes that name it count. usable (may be NULL)
- * refuses volumes for other reasons. A borrowed pointer into the list; NULL if there is none. */
+/* The smallest volume that the claim can have and nobody else has, first of all one that names it,
+ * whatever the class of that one is. delayed: the claim waits for its pod, only volumes that name
+ * it count. usable (may be NULL) refuses volumes for other reasons. A borrowed pointer into the
+ * list; NULL if there is none. */
 struct kube_object *volume_best(const struct kube_object_list *volumes, const cJSON *claim,
                                 bool delayed,
                                 bool (*usable)(void *ctx, const struct kube_object *volume),

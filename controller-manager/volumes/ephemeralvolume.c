@@ -55,14 +55,19 @@ static bool reconcile_pod(struct controller *c, const char *key, struct error **
             cleanup_json cJSON *made = kube_create(c->client, path, wanted, &e);
             if (made || refused_by_namespace_end(e))
                 continue;
-            recorder_event(s->recorder, pod->json, "Warning", "FailedToCreatePVC",
+            if (kube_error_is(e, "AlreadyExists"))
+                return false; /* its owner is checked when the cache has it */
+            recorder_event(s->recorder, pod->json, "Warning", "FailedBinding",
                            "ephemeral volume %s: create PVC %s: %s", json_str_or(v, "name", ""),
                            name, error_message(e));
             return write_settled(false, &e, NULL, err);
         }
         if (!claim_is_of_pod(claim->json, pod->json)) {
-            error_setf(err, "PVC \"%s\" was not created for pod \"%s\" (pod is not owner)",
-                       claim->key, pod->key);
+            error_setf(err, "PVC %s was not created for pod %s (pod is not owner)", claim->key,
+                       pod->key);
+            recorder_event(s->recorder, pod->json, "Warning", "FailedBinding",
+                           "ephemeral volume %s: %s", json_str_or(v, "name", ""),
+                           error_message(*err));
             return false;
         }
     }

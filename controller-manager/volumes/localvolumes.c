@@ -4,6 +4,8 @@
 #include "controller-manager/volumes/localvolumes.h"
 #include <stdlib.h>
 #include <string.h>
+#include "common/base/text.h"
+#include "common/base/log.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/volumes.h"
@@ -170,20 +172,74 @@ bool local_volume_grow(struct kube_client *client, struct recorder *recorder, co
     return answer != NULL;
 }
 
-bool local_volume_released(struct informer *nodes, const cJSON *volume)
+static bool reports_directory(const cJSON *node, const cJSON *volume)
 {
     cleanup_free char *name = mem_printf(LOCAL_VOLUME_IN_USE "%s", meta_name(volume));
+    return json_has_str(json_path(node, "status.volumesInUse"), name);
+}
+
+static bool is_directory_reported(struct informer *nodes, const cJSON *volume)
+{
     cleanup_objects struct kube_object_list list = {0};
     informer_list(nodes, &list);
-    for (size_t i = 0; i < list.count; i++) {
-        const cJSON *v;
-        cJSON_ArrayForEach(v, json_path(list.items[i]->json, "status.volumesInUse"))
-        {
-            if (cJSON_IsString(v) && strcmp(v->valuestring, name) == 0)
-                return false;
-        }
+    for (size_t i = 0; i < list.count; i++)
+        if (reports_directory(list.items[i]->json, volume))
+            return true;
+    return false;
+}
+
+bool local_volume_is_deleted_with_claim(const cJSON *volume)
+{
+    return local_volume_is_ours(volume) && *json_str_or(volume, "spec.claimRef.uid", "") &&
+           same_text(json_str_or(volume, "spec.persistentVolumeReclaimPolicy", ""), "Delete");
+}
+
+enum directory { DIRECTORY_UNKNOWN, DIRECTORY_ABSENT, DIRECTORY_PRESENT };
+
+/* What the volume's node says now. Only a ready node's silence means that there is no directory. */
+static bool find_directory(struct kube_client *client, struct informer *nodes, const cJSON *volume,
+                           enum directory *found, struct error **err)
+{
+    cleanup_objects struct kube_object_list list = {0};
+    informer_list(nodes, &list);
+    *found = is_directory_reported(nodes, volume) ? DIRECTORY_PRESENT : DIRECTORY_UNKNOWN;
+    for (size_t i = 0; i < list.count && *found != DIRECTORY_PRESENT; i++) {
+        const struct kube_object *node = list.items[i];
+        if (!volume_fits_node(volume, meta_labels(node->json), node->name))
+            continue;
+        cleanup_free char *path = object_path("v1", "nodes", node->json);
+        cleanup_json cJSON *live = NULL;
+        if (!read_live(client, path, NULL, &live, err))
+            return false;
+        if (reports_directory(live, volume))
+            *found = DIRECTORY_PRESENT;
+        else if (condition_is(live, "Ready", "True"))
+            *found = DIRECTORY_ABSENT;
     }
     return true;
+}
+
+bool local_volume_delete(struct kube_client *client, struct recorder *recorder,
+                         struct informer *nodes, const cJSON *volume, struct error **err)
+{
+    enum directory directory;
+    if (!find_directory(client, nodes, volume, &directory, err))
+        return false;
+    if (directory == DIRECTORY_PRESENT)
+        return true;
+    if (meta_deleting(volume))
+        return !meta_has_finalizer(volume, VOLUME_PROTECTION) ||
+               set_finalizer(client, "v1", "persistentvolumes", volume, VOLUME_PROTECTION, false, err);
+    /* A node that joins again removes the directory only if the volume still exists. */
+    if (directory == DIRECTORY_UNKNOWN && !local_volume_is_new(volume)) {
+        recorder_event(recorder, volume, "Warning", "VolumeFailedDelete",
+                       "The volume's node is missing or not ready, so its directory cannot be "
+                       "removed. If the node is gone for good, delete the PersistentVolume.");
+        return true;
+    }
+    log_info("Deleting a released volume", "volume", meta_name(volume));
+    cleanup_free char *path = object_path("v1", "persistentvolumes", volume);
+    return delete_observed(client, path, volume, (struct deletion){0}, err);
 }
 
 bool local_volume_is_new(const cJSON *volume)
@@ -194,7 +250,7 @@ bool local_volume_is_new(const cJSON *volume)
 bool local_volume_mark_created(struct kube_client *client, struct informer *nodes,
                                const cJSON *volume, struct error **err)
 {
-    if (!local_volume_is_new(volume) || local_volume_released(nodes, volume))
+    if (!local_volume_is_new(volume) || !is_directory_reported(nodes, volume))
         return true;
     cleanup_json cJSON *changed = json_dup(volume);
     meta_set_annotation(changed, LOCAL_VOLUME_CREATED, "true");

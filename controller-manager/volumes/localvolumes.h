@@ -19,8 +19,13 @@ bool local_volume_is_ours(const cJSON *volume);
 /* Grows one of our volumes to what its bound claim asks for. */
 bool local_volume_grow(struct kube_client *client, struct recorder *recorder, const cJSON *volume,
                        const cJSON *claim, struct error **err);
-/* No node has its directory any more. */
-bool local_volume_released(struct informer *nodes, const cJSON *volume);
+/* Whether it is one of ours that has had a claim, and has the policy Delete. Such a volume keeps
+ * the finalizer VOLUME_PROTECTION until local_volume_delete() removes it (KEP-2644). */
+bool local_volume_is_deleted_with_claim(const cJSON *volume);
+/* Deletes such a volume after its release, as soon as its node has removed the directory. Call it
+ * again when the volume or a node has changed. */
+bool local_volume_delete(struct kube_client *client, struct recorder *recorder,
+                         struct informer *nodes, const cJSON *volume, struct error **err);
 /* Whether it is one of ours that lacks the annotation LOCAL_VOLUME_CREATED. */
 bool local_volume_is_new(const cJSON *volume);
 /* Adds that annotation to a new volume once a node reports its directory. */

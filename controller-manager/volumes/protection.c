@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/volumes.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -14,9 +15,10 @@
 #include "controller-manager/framework/requests.h"
 
 #define PVC_FINALIZER "kubernetes.io/pvc-protection"
-#define PV_FINALIZER  "kubernetes.io/pv-protection"
 #define VAC_FINALIZER "kubernetes.io/vac-protection"
 #define CLAIM_INDEX   "claim"
+
+enum { RECHECK_MS = 15000 };
 
 struct protection {
     struct informer *objects, *pods;
@@ -25,23 +27,21 @@ struct protection {
 
 /* --- claims --- */
 
-struct asked {
-    const char *key;
-    bool found;
-};
-
-static void compare_key(void *ctx, const char *key)
-{
-    struct asked *a = ctx;
-    a->found |= !strcmp(a->key, key);
-}
-
-/* Only pods that have a node: to others no kubelet gives a claim that is going. */
-static bool pod_holds_claims(const cJSON *pod)
+/* Only pods that have a node count: to others no kubelet gives a claim that is going. The claim of
+ * an ephemeral volume goes with its pod, so a pod that has been shut down does not hold it. */
+static bool pod_holds_claim(const cJSON *pod, const cJSON *claim)
 {
     bool shut_down =
-        meta_deleting(pod) && json_int(pod, "metadata.deletionGracePeriodSeconds", 0) == 0;
-    return *json_str_or(pod, "spec.nodeName", "") && !shut_down;
+        meta_deleting(pod) && json_int(pod, "metadata.deletionGracePeriodSeconds", -1) == 0;
+    const cJSON *volume;
+    cJSON_ArrayForEach (volume, json_path(pod, "spec.volumes")) {
+        bool ephemeral;
+        cleanup_free char *name = pod_volume_claim(pod, volume, &ephemeral);
+        if (name && !strcmp(name, meta_name(claim)) &&
+            (!ephemeral || (!shut_down && claim_is_of_pod(claim, pod))))
+            return *json_str_or(pod, "spec.nodeName", "");
+    }
+    return false;
 }
 
 /* The cache says no: does the API as well? */
@@ -51,13 +51,10 @@ static bool used_for_sure(struct controller *c, const struct kube_object *claim,
     cleanup_free char *path = kube_path_new("v1", "pods", claim->ns, NULL, NULL);
     cleanup_json cJSON *list = kube_get(c->client, path, err);
     const cJSON *pod;
-    struct asked asked = {.key = claim->key};
-    cJSON_ArrayForEach(pod, json_get(list, "items"))
-    {
-        if (pod_holds_claims(pod))
-            index_pod_claims(pod, compare_key, &asked);
-    }
-    *used = asked.found;
+    cJSON_ArrayForEach (pod, json_get(list, "items"))
+        *used = *used || pod_holds_claim(pod, claim->json);
+    if (*used) /* the cache may never see that pod */
+        workqueue_add_after(c->queue, claim->key, RECHECK_MS);
     return list != NULL;
 }
 
@@ -114,7 +111,7 @@ static bool reconcile_claim(struct controller *c, const char *key, struct error 
     informer_by_index(p->pods, CLAIM_INDEX, key, &users);
     bool used = false;
     for (size_t i = 0; i < users.count && !used; i++)
-        used = pod_holds_claims(users.items[i]->json);
+        used = pod_holds_claim(users.items[i]->json, claim->json);
     if (!used && !used_for_sure(c, claim, &used, err))
         return false;
     if (used) {
@@ -158,11 +155,13 @@ static bool reconcile_volume(struct controller *c, const char *key, struct error
     cleanup_object struct kube_object *volume = informer_get(p->objects, key);
     if (!volume)
         return true;
-    bool has = meta_has_finalizer(volume->json, PV_FINALIZER), going = meta_deleting(volume->json);
+    bool has = meta_has_finalizer(volume->json, VOLUME_PROTECTION), going = meta_deleting(volume->json);
     if (has == !going || (going && !strcmp(json_str_or(volume->json, "status.phase", ""), "Bound")))
         return true;
-    return set_finalizer(c->client, "v1", "persistentvolumes", volume->json, PV_FINALIZER, !going,
-                         err);
+    if (going && local_volume_is_deleted_with_claim(volume->json))
+        return true; /* the binder removes the finalizer */
+    return set_finalizer(c->client, "v1", "persistentvolumes", volume->json, VOLUME_PROTECTION,
+                         !going, err);
 }
 
 static void setup_volumes(struct controller *c)
@@ -202,6 +201,19 @@ static bool has_user(struct informer *users, const char *class)
     return false;
 }
 
+/* False if a user is found, or if the list fails. */
+static bool is_unused_now(struct controller *c, const char *resource, const char *class,
+                          struct error **err)
+{
+    cleanup_free char *path = kube_path_new("v1", resource, NULL, NULL, NULL);
+    cleanup_json cJSON *list = kube_get(c->client, path, err);
+    const cJSON *user;
+    cJSON_ArrayForEach (user, json_get(list, "items"))
+        if (names_class(user, class))
+            return false;
+    return list != NULL;
+}
+
 static bool reconcile_class(struct controller *c, const char *key, struct error **err)
 {
     struct attributes *s = c->state;
@@ -211,6 +223,9 @@ static bool reconcile_class(struct controller *c, const char *key, struct error 
     bool has = meta_has_finalizer(class->json, VAC_FINALIZER), going = meta_deleting(class->json);
     if (has == !going || (going && (has_user(s->claims, key) || has_user(s->volumes, key))))
         return true;
+    if (going && !(is_unused_now(c, "persistentvolumeclaims", key, err) &&
+                   is_unused_now(c, "persistentvolumes", key, err)))
+        return false;
     return set_finalizer(c->client, "storage.k8s.io/v1", "volumeattributesclasses", class->json,
                          VAC_FINALIZER, !going, err);
 }

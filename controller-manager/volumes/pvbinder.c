@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include "common/base/text.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -26,6 +27,10 @@ struct binder {
 
 #define CLAIM_KEY  "claim/"
 #define VOLUME_KEY "volume/"
+#define BY_VOLUME  "volume" /* index of claims */
+#define BY_CLAIM   "claim"  /* index of volumes */
+/* Left by a resizer on a volume whose file system has not grown yet. */
+#define PRE_RESIZE_CAPACITY "volume.alpha.kubernetes.io/pre-resize-capacity"
 
 static void enqueue_with_kind(struct controller *c, const char *kind, const char *key)
 {
@@ -48,7 +53,30 @@ static const char *claim_phase(const cJSON *o)
     return json_str_or(o, "status.phase", "");
 }
 
+/* The key of the claim that a volume names, or NULL. The caller frees it. */
+static char *claim_key_of(const cJSON *volume)
+{
+    const cJSON *ref = json_path(volume, "spec.claimRef");
+    return ref ? mem_printf("%s/%s", json_str_or(ref, "namespace", ""), json_str_or(ref, "name", ""))
+               : NULL;
+}
+
 /* --- phases --- */
+
+/* A bound claim keeps its capacity, unless it has asked for more and its volume is a directory,
+ * which needs no step on the node. */
+static void set_claim_capacity(cJSON *claim, const cJSON *volume, bool becomes_bound)
+{
+    bool wants_more = quantity_text_value(json_str(claim, "spec.resources.requests.storage")) >
+                      quantity_text_value(json_str(claim, "status.capacity.storage"));
+    bool is_directory = json_path(volume, "spec.local") || json_path(volume, "spec.hostPath");
+    if (becomes_bound || (wants_more && is_directory))
+        json_set(claim, "status.capacity", json_dup(json_path(volume, "spec.capacity")));
+    const char *before_resize = meta_annotation(volume, PRE_RESIZE_CAPACITY);
+    struct quantity parsed;
+    if (becomes_bound && before_resize && quantity_parse(before_resize, &parsed))
+        json_set_str(claim, "status.capacity.storage", before_resize);
+}
 
 static bool set_claim_status(struct controller *c, cJSON **claim, const char *phase,
                              const cJSON *volume, struct error **err)
@@ -57,10 +85,7 @@ static bool set_claim_status(struct controller *c, cJSON **claim, const char *ph
     json_set_str(changed, "status.phase", phase);
     if (volume) {
         json_set(changed, "status.accessModes", json_dup(json_path(volume, "spec.accessModes")));
-        /* A claim that grows keeps its old size until the volume has grown; what a driver has on it, too: the kubelet
-         * tells then. */
-        if (strcmp(claim_phase(*claim), phase) != 0 || !json_path(volume, "spec.csi"))
-            json_set(changed, "status.capacity", json_dup(json_path(volume, "spec.capacity")));
+        set_claim_capacity(changed, volume, strcmp(claim_phase(*claim), phase) != 0);
         /* From then on the driver's resizer tells which class the volume has. */
         if (strcmp(claim_phase(*claim), phase) != 0)
             json_set_str(changed, "status.currentVolumeAttributesClassName",
@@ -95,10 +120,22 @@ static bool set_volume_phase(struct controller *c, cJSON **volume, const char *p
 /* --- binding: the volume names the claim first, so that a crash half-way is found and finished ---
  */
 
+/* A volume that is given to a claim which has just been deleted, or bound elsewhere, is released
+ * next, and may be deleted with its data. So the claim must be as the cache shows it. */
+static bool is_claim_current(struct controller *c, const cJSON *claim, struct error **err)
+{
+    cleanup_free char *path = object_path("v1", "persistentvolumeclaims", claim);
+    cleanup_json cJSON *live = NULL;
+    return read_live(c->client, path, meta_uid(claim), &live, err) && live &&
+           meta_version(live) == meta_version(claim);
+}
+
 static bool name_claim(struct controller *c, cJSON **volume, const cJSON *claim, struct error **err)
 {
     if (volume_is_bound_to(*volume, claim))
         return true;
+    if (!is_claim_current(c, claim, err))
+        return false;
     cleanup_json cJSON *changed = json_dup(*volume);
     if (!json_path(changed, "spec.claimRef"))
         meta_set_annotation(changed, BOUND_BY_CONTROLLER, "yes");
@@ -224,24 +261,64 @@ static bool provision_volume(struct controller *c, cJSON **claim, const cJSON *c
     return local_volume_provision(c->client, s->recorder, s->nodes, s->volumes, claim, class, err);
 }
 
+/* The key of a bound claim that names a volume, or NULL. The caller frees it. */
+static char *bound_claim_naming(struct binder *s, const char *volume)
+{
+    cleanup_objects struct kube_object_list claims = {0};
+    informer_by_index(s->claims, BY_VOLUME, volume, &claims);
+    for (size_t i = 0; i < claims.count; i++)
+        if (claim_is_bound(claims.items[i]->json) && !meta_deleting(claims.items[i]->json))
+            return mem_strdup(claims.items[i]->key);
+    return NULL;
+}
+
+struct volume_search {
+    struct binder *binder;
+    int most_modes;
+};
+
+/* A volume that was created again still holds the data of its Lost claim. */
+static bool is_candidate(void *context, const struct kube_object *volume)
+{
+    const struct volume_search *search = context;
+    if (cJSON_GetArraySize(json_path(volume->json, "spec.accessModes")) > search->most_modes)
+        return false;
+    cleanup_free char *owner = bound_claim_naming(search->binder, volume->name);
+    return !owner;
+}
+
+/* The volume that is reserved for the claim, or else, unless it waits for its pod, the smallest of
+ * those with the fewest access modes. The caller frees it. */
+static cJSON *find_volume(struct binder *s, const cJSON *claim, bool delayed)
+{
+    enum { ACCESS_MODES = 4 };
+    cleanup_free char *key = mem_printf("%s/%s", meta_ns(claim), meta_name(claim));
+    cleanup_objects struct kube_object_list reserved = {0}, unclaimed = {0};
+    informer_by_index(s->volumes, BY_CLAIM, key, &reserved);
+    const struct kube_object *best = volume_best(&reserved, claim, true, NULL, NULL);
+    if (!best && !delayed)
+        informer_by_index(s->volumes, BY_CLAIM, "", &unclaimed);
+    for (struct volume_search search = {s, 1}; !best && search.most_modes <= ACCESS_MODES;
+         search.most_modes++)
+        best = volume_best(&unclaimed, claim, false, is_candidate, &search);
+    return best ? json_dup(best->json) : NULL;
+}
+
 static bool sync_unbound(struct controller *c, cJSON **claim, struct error **err)
 {
     struct binder *s = c->state;
     bool given;
-    volume_class(*claim, &given);
-    if (!given && !give_default_class(c, claim, err))
-        return false;
-    const char *class_name = volume_class(*claim, NULL);
+    const char *class_name = volume_class(*claim, &given);
     cleanup_object struct kube_object *class = class_of(s, *claim);
     bool delayed = class && strcmp(json_str_or(class->json, "volumeBindingMode", ""),
                                    "WaitForFirstConsumer") == 0;
-    cleanup_objects struct kube_object_list volumes = {0};
-    informer_list(s->volumes, &volumes);
-    struct kube_object *best = volume_best(&volumes, *claim, delayed, NULL, NULL);
-    if (best) {
-        cleanup_json cJSON *volume = json_dup(best->json);
+    cleanup_json cJSON *volume = find_volume(s, *claim, delayed);
+    if (volume)
         return bind_claim_to_volume(c, &volume, claim, err);
-    }
+    if (!given && !give_default_class(c, claim, err))
+        return false;
+    if (!given && *volume_class(*claim, NULL))
+        return true; /* the change queues it again */
     if (delayed && !meta_annotation(*claim, CLAIM_SELECTED_NODE)) {
         cleanup_free char *pod = waiting_pod(s, *claim);
         if (pod)
@@ -271,7 +348,11 @@ static bool sync_named(struct controller *c, cJSON **claim, struct error **err)
         return set_claim_status(c, claim, "Pending", NULL, err); /* it may come yet */
     cleanup_json cJSON *volume = json_dup(cached->json);
     if (!json_path(volume, "spec.claimRef")) {
-        const char *why = volume_mismatch(volume, *claim);
+        cleanup_free char *owner = bound_claim_naming(s, name);
+        cleanup_free char *deleted = mem_printf("the volume is marked for deletion \"%s\"", name);
+        const char *why = meta_deleting(volume) ? deleted
+                          : owner               ? "a bound claim names it"
+                                                : volume_mismatch(volume, *claim);
         if (!why)
             return bind_claim_to_volume(c, &volume, claim, err);
         recorder_event(s->recorder, *claim, "Warning", "VolumeMismatch",
@@ -305,11 +386,16 @@ static bool sync_bound(struct controller *c, cJSON **claim, struct error **err)
             c, claim, "ClaimLost",
             "Bound claim has lost reference to PersistentVolume. Data on the volume is lost!", err);
     cleanup_object struct kube_object *cached = informer_get(s->volumes, name);
-    if (!cached)
+    cleanup_free char *path = kube_path_new("v1", "persistentvolumes", NULL, name, NULL);
+    cleanup_json cJSON *volume = NULL;
+    if (cached && volume_is_bound_to(cached->json, *claim))
+        volume = json_dup(cached->json);
+    else if (!read_live(c->client, path, NULL, &volume, err))
+        return false;
+    if (!volume)
         return mark_claim_lost(
             c, claim, "ClaimLost",
             "Bound claim has lost its PersistentVolume. Data on the volume is lost!", err);
-    cleanup_json cJSON *volume = json_dup(cached->json);
     if (json_path(volume, "spec.claimRef") && !volume_names_claim(volume, *claim))
         return mark_claim_lost(
             c, claim, "ClaimMisbound",
@@ -342,21 +428,12 @@ static bool sync_claim(struct controller *c, const char *key, struct error **err
 static bool reclaim_volume(struct controller *c, cJSON **volume, struct error **err)
 {
     struct binder *s = c->state;
-    if (strcmp(json_str_or(*volume, "spec.persistentVolumeReclaimPolicy", "Retain"), "Delete") !=
-            0 ||
-        meta_deleting(*volume))
+    if (strcmp(json_str_or(*volume, "spec.persistentVolumeReclaimPolicy", "Retain"), "Delete") != 0)
         return true; /* its data is the administrator's business */
-    if (local_volume_is_ours(*volume)) {
-        if (!local_volume_released(s->nodes, *volume))
-            return true; /* its node removes the directory first; we hear of that */
-        log_info("Deleting a released volume", "volume", meta_name(*volume));
-        cleanup_free char *path =
-            kube_path_new("v1", "persistentvolumes", NULL, meta_name(*volume), NULL);
-        cleanup_error struct error *e = NULL;
-        return write_settled(kube_delete(c->client, path, meta_uid(*volume), -1, NULL, &e), &e,
-                             "NotFound", err);
-    }
-    if (meta_annotation(*volume, VOLUME_PROVISIONED_BY))
+    if (local_volume_is_ours(*volume))
+        return local_volume_delete(c->client, s->recorder, s->nodes, *volume, err);
+    if (meta_annotation(*volume, VOLUME_PROVISIONED_BY) || json_path(*volume, "spec.csi") ||
+        meta_deleting(*volume))
         return true; /* its own provisioner does that */
     cleanup_free char *message =
         mem_printf("error getting deleter volume plugin for volume \"%s\": no deletable volume "
@@ -367,21 +444,46 @@ static bool reclaim_volume(struct controller *c, cJSON **volume, struct error **
     return set_volume_phase(c, volume, "Failed", message, err);
 }
 
-/* The claim as the API has it now: a volume must not be given up because a cache is late. *known
- * false: cannot tell. */
-static cJSON *live_claim(struct controller *c, const cJSON *ref, bool *known, struct error **err)
+/* The status is written on the version whose claimRef was checked. */
+static bool release_volume(struct controller *c, cJSON **volume, struct error **err)
 {
-    cleanup_free char *path =
-        kube_path_new("v1", "persistentvolumeclaims", json_str_or(ref, "namespace", ""),
-                      json_str_or(ref, "name", ""), NULL);
-    cleanup_error struct error *e = NULL;
-    cJSON *claim = kube_get(c->client, path, &e);
-    *known = claim || kube_error_is(e, "NotFound");
-    if (!*known) {
-        error_move(err, e);
-        e = NULL;
+    return (one_of(claim_phase(*volume), "Released,Failed") ||
+            set_volume_phase(c, volume, "Released", "", err)) &&
+           reclaim_volume(c, volume, err);
+}
+
+/* The claim that a volume is bound to, or NULL if the API server says that it is gone. */
+static bool find_claim(struct controller *c, const cJSON *ref, cJSON **claim, struct error **err)
+{
+    struct binder *s = c->state;
+    const char *ns = json_str_or(ref, "namespace", ""), *name = json_str_or(ref, "name", "");
+    const char *uid = json_str_or(ref, "uid", "");
+    cleanup_object struct kube_object *cached = informer_get_ns(s->claims, ns, name);
+    if (cached && same_text(cached->uid, uid)) {
+        *claim = json_dup(cached->json);
+        return true;
     }
-    return claim;
+    if (!*ns || !*name) {
+        error_setf(err, "spec.claimRef lacks the claim's name or namespace");
+        return false;
+    }
+    cleanup_free char *path = kube_path_new("v1", "persistentvolumeclaims", ns, name, NULL);
+    return read_live(c->client, path, uid, claim, err);
+}
+
+static void report_mode_mismatch(struct binder *s, const cJSON *volume, const cJSON *claim)
+{
+    if (same_text(json_str_or(volume, "spec.volumeMode", "Filesystem"),
+                  json_str_or(claim, "spec.volumeMode", "Filesystem")))
+        return;
+    recorder_event(s->recorder, volume, "Warning", "VolumeMismatch",
+                   "Cannot bind PersistentVolume to requested PersistentVolumeClaim \"%s\" due to "
+                   "incompatible volumeMode.",
+                   meta_name(claim));
+    recorder_event(s->recorder, claim, "Warning", "VolumeMismatch",
+                   "Cannot bind PersistentVolume \"%s\" to requested PersistentVolumeClaim due to "
+                   "incompatible volumeMode.",
+                   meta_name(volume));
 }
 
 static bool sync_volume(struct controller *c, const char *name, struct error **err)
@@ -393,28 +495,21 @@ static bool sync_volume(struct controller *c, const char *name, struct error **e
     cleanup_json cJSON *volume = json_dup(cached->json);
     const cJSON *ref = json_path(volume, "spec.claimRef");
     const char *uid = json_str_or(ref, "uid", "");
-    if (!ref || !*uid)
+    cleanup_free char *key = ref ? claim_key_of(volume) : bound_claim_naming(s, name);
+    if (!ref && key) { /* it is not offered to the scheduler before its Lost claim has it again */
+        enqueue_with_kind(c, CLAIM_KEY, key);
+        return true;
+    }
+    if (!*uid)
         return set_volume_phase(c, &volume, "Available", "", err);
-    cleanup_free char *key =
-        mem_printf("%s/%s", json_str_or(ref, "namespace", ""), json_str_or(ref, "name", ""));
-    cleanup_object struct kube_object *claim_object = informer_get(s->claims, key);
-    cleanup_json cJSON *claim = claim_object ? json_dup(claim_object->json) : NULL;
-    if (!claim || strcmp(meta_uid(claim), uid) != 0) {
-        bool known;
-        cJSON_Delete(claim);
-        claim = live_claim(c, ref, &known, err);
-        if (!known)
-            return false;
-    }
-    if (!claim || strcmp(meta_uid(claim), uid) != 0) {
-        const char *phase = claim_phase(volume);
-        if (strcmp(phase, "Released") != 0 && strcmp(phase, "Failed") != 0 &&
-            !set_volume_phase(c, &volume, "Released", "", err))
-            return false;
-        return reclaim_volume(c, &volume, err);
-    }
+    cleanup_json cJSON *claim = NULL;
+    if (!find_claim(c, ref, &claim, err))
+        return false;
+    if (!claim)
+        return release_volume(c, &volume, err);
     const char *wanted = json_str_or(claim, "spec.volumeName", "");
     if (!*wanted) { /* half-way: the claim's side is missing */
+        report_mode_mismatch(s, volume, claim);
         enqueue_with_kind(c, CLAIM_KEY, key);
         return true;
     }
@@ -426,7 +521,7 @@ static bool sync_volume(struct controller *c, const char *name, struct error **e
     const char *provisioner = meta_annotation(volume, VOLUME_PROVISIONED_BY);
     if (provisioner &&
         strcmp(json_str_or(volume, "spec.persistentVolumeReclaimPolicy", ""), "Delete") == 0)
-        return set_volume_phase(c, &volume, "Released", "", err) && reclaim_volume(c, &volume, err);
+        return release_volume(c, &volume, err);
     cleanup_json cJSON *changed = json_dup(volume);
     if (meta_annotation(volume, BOUND_BY_CONTROLLER)) {
         json_remove(changed, "spec.claimRef");
@@ -439,11 +534,28 @@ static bool sync_volume(struct controller *c, const char *name, struct error **e
            set_volume_phase(c, &volume, "Available", "", err);
 }
 
+/* Whether the volume depends on a claim that the cache lacks, or on the state of a node. */
+static bool awaits_event(struct binder *s, const cJSON *volume)
+{
+    if (one_of(claim_phase(volume), "Released,Failed"))
+        return local_volume_is_deleted_with_claim(volume);
+    cleanup_free char *key = claim_key_of(volume);
+    cleanup_object struct kube_object *claim = key ? informer_get(s->claims, key) : NULL;
+    return *json_str_or(volume, "spec.claimRef.uid", "") &&
+           !(claim && volume_is_bound_to(volume, claim->json));
+}
+
 static bool sync_claim_or_volume(struct controller *c, const char *key, struct error **err)
 {
     if (strncmp(key, CLAIM_KEY, strlen(CLAIM_KEY)) == 0)
         return sync_claim(c, key + strlen(CLAIM_KEY), err);
-    return sync_volume(c, key + strlen(VOLUME_KEY), err);
+    /* A watch that is restarted can miss a claim that came and went. */
+    struct binder *s = c->state;
+    const char *name = key + strlen(VOLUME_KEY);
+    cleanup_object struct kube_object *volume = informer_get(s->volumes, name);
+    if (volume && awaits_event(s, volume->json))
+        workqueue_add_after(c->queue, key, LOOK_AGAIN_MS);
+    return sync_volume(c, name, err);
 }
 
 /* --- what happens --- */
@@ -458,31 +570,55 @@ static void look_at_pending(struct controller *c)
             enqueue_with_kind(c, CLAIM_KEY, claims.items[i]->key);
 }
 
+static void enqueue_indexed(struct controller *c, const char *kind, struct informer *informer,
+                            const char *index, const char *value)
+{
+    cleanup_objects struct kube_object_list found = {0};
+    informer_by_index(informer, index, value, &found);
+    for (size_t i = 0; i < found.count; i++)
+        enqueue_with_kind(c, kind, found.items[i]->key);
+}
+
 static void on_claim(void *userdata, enum informer_event event, const struct kube_object *old,
                      const struct kube_object *new_object)
 {
     struct controller *c = userdata;
+    struct binder *s = c->state;
     const struct kube_object *o = new_object ? new_object : old;
     const char *volume = json_str_or(o->json, "spec.volumeName", "");
     enqueue_with_kind(c, CLAIM_KEY, o->key);
     if (*volume && event != INFORMER_ADDED)
         enqueue_with_kind(c, VOLUME_KEY, volume);
+    enqueue_indexed(c, VOLUME_KEY, s->volumes, BY_CLAIM, o->key);
 }
 
 static void on_volume(void *userdata, enum informer_event event, const struct kube_object *old,
                       const struct kube_object *new_object)
 {
     struct controller *c = userdata;
+    struct binder *s = c->state;
     const struct kube_object *o = new_object ? new_object : old;
+    enqueue_indexed(c, CLAIM_KEY, s->claims, BY_VOLUME, o->name);
     enqueue_with_kind(c, VOLUME_KEY, o->key);
-    const cJSON *ref = json_path(o->json, "spec.claimRef");
-    if (ref && *json_str_or(ref, "name", "")) {
-        cleanup_free char *key =
-            mem_printf("%s/%s", json_str_or(ref, "namespace", ""), json_str_or(ref, "name", ""));
-        enqueue_with_kind(c, CLAIM_KEY, key);
-    } else if (event != INFORMER_DELETED && strcmp(claim_phase(o->json), "Available") == 0) {
+    cleanup_free char *claim = claim_key_of(o->json);
+    if (claim)
+        enqueue_with_kind(c, CLAIM_KEY, claim);
+    else if (event != INFORMER_DELETED && strcmp(claim_phase(o->json), "Available") == 0)
         look_at_pending(c);
-    }
+}
+
+static void index_volume_name(const cJSON *claim, void (*add)(void *, const char *), void *ctx)
+{
+    const char *name = json_str_or(claim, "spec.volumeName", "");
+    if (*name)
+        add(ctx, name);
+}
+
+/* "" for a volume that names no claim. */
+static void index_claim_key(const cJSON *volume, void (*add)(void *, const char *), void *ctx)
+{
+    cleanup_free char *key = claim_key_of(volume);
+    add(ctx, key ? key : "");
 }
 
 static void on_class(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -522,6 +658,8 @@ static void setup_volume_binder(struct controller *c)
     s->nodes = manager_informer(c->manager, "v1", "nodes");
     s->pods = manager_informer(c->manager, "v1", "pods");
     manager_index(c->manager, s->pods, "claim", index_pod_claims);
+    manager_index(c->manager, s->claims, BY_VOLUME, index_volume_name);
+    manager_index(c->manager, s->volumes, BY_CLAIM, index_claim_key);
     informer_add_handler(s->claims, on_claim, c);
     informer_add_handler(s->volumes, on_volume, c);
     informer_add_handler(s->classes, on_class, c);

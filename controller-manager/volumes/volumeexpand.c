@@ -51,10 +51,13 @@ static bool sync_claim_expansion(struct controller *c, const char *key, struct e
         error_setf(err, "persistent Volume is not bound to PVC being updated : %s", key);
         return false;
     }
-    if (local_volume_is_ours(volume->json))
-        return amount(claim->json, REQUEST) <= amount(volume->json, "spec.capacity.storage") ||
-               !may_grow(s, claim->json) ||
+    if (local_volume_is_ours(volume->json)) {
+        if (amount(claim->json, REQUEST) <= amount(volume->json, "spec.capacity.storage"))
+            return true;
+        /* Retried if the class forbids it: the cache may not show yet that it was changed. */
+        return may_grow(s, claim->json) &&
                local_volume_grow(c->client, s->recorder, volume->json, claim->json, err);
+    }
     recorder_event(s->recorder, claim->json, "Normal", "ExternalExpanding",
                    "waiting for an external controller to expand this PVC");
     return true;

@@ -45,6 +45,8 @@ struct fake_api {
     int fail_requests, fail_code; /* the next n requests get this code */
     const char *retry_after;      /* and this header, if it is set */
     bool refuse_writes;           /* 500 for all but GET */
+    const char *lagging;          /* a collection whose events reach no open watch */
+    long long lagging_since;      /* from this version on */
     int lists, watches, writes, consistent_lists;
     char last_list_query[256];
     struct httpd_request *held; /* with hold_next_write: an unanswered request */
@@ -86,6 +88,8 @@ static void fake_publish(struct fake_api *a, const char *type, const char *colle
         (struct fake_event *)mem_realloc(a->events, (a->event_count + 1) * sizeof(*a->events));
     a->events[a->event_count++] =
         (struct fake_event){mem_strdup(collection), mem_strdup(ns), line, a->rv};
+    if (a->lagging && !strcmp(a->lagging, collection))
+        return;
     for (struct fake_stream *s = a->streams; s; s = s->next)
         if (!atomic_load(&s->gone) && !strcmp(s->collection, collection) &&
             (!*s->ns || !strcmp(s->ns, ns)))
@@ -261,6 +265,7 @@ static void fake_watch(struct fake_api *a, struct httpd_request *r, const struct
     for (size_t i = 0; i < a->event_count; i++) {
         struct fake_event *e = &a->events[i];
         if (e->rv > from && !strcmp(e->collection, s->collection) &&
+            !(a->lagging && e->rv > a->lagging_since && !strcmp(a->lagging, e->collection)) &&
             (!*s->ns || !strcmp(s->ns, e->ns)))
             httpd_stream_write(s->stream, e->line, strlen(e->line));
     }
@@ -405,6 +410,19 @@ __attribute__((unused)) static void fake_break_watches(struct fake_api *a)
     }
 }
 
+/* Holds back the events of one collection. NULL ends that, and the watches catch up. */
+__attribute__((unused)) static void fake_lag(struct fake_api *a, const char *collection)
+{
+    pthread_mutex_lock(&a->lock);
+    a->lagging = collection;
+    a->lagging_since = a->rv;
+    for (struct fake_stream *s = a->streams; s && !collection; s = s->next)
+        atomic_store(&s->gone, true);
+    pthread_mutex_unlock(&a->lock);
+    if (!collection)
+        fake_break_watches(a);
+}
+
 /* Forgets the history: a watch from the past is told 410. */
 __attribute__((unused)) static void fake_expire(struct fake_api *a)
 {
@@ -541,3 +559,8 @@ enum { FAKE_PATIENCE_MS = 40000 };
         }                                                                                          \
     } while (0)
 #define fake_eventually(condition) fake_repeat((void)0, condition)
+
+/* Checks that a condition keeps holding for a moment. A slow machine can only miss a fault. */
+#define fake_consistently(condition)                                                               \
+    for (int64_t end_ = time_monotonic_ms() + 250; time_monotonic_ms() < end_; time_sleep_ms(5))   \
+    ck_assert_msg(condition, "did not stay true: %s", #condition)

@@ -324,7 +324,7 @@ static void cluster_handle(struct httpd_request *r, void *userdata)
         fake_handle(r, userdata);
 }
 
-static void cluster_add(struct cluster *c, const char *collection, const char *text)
+static inline void cluster_add(struct cluster *c, const char *collection, const char *text)
 {
     fake_add(c->api, collection, text);
 }
