@@ -43,7 +43,7 @@ struct flags {
     int64_t legacy_token_clean_up_ms;
     char *node_eviction_rate, *signing_cert_file, *signing_key_file;
     int64_t signing_duration_ms;
-    bool leader_elect, allocate_node_cidrs, use_service_accounts;
+    bool leader_elect, allocate_node_cidrs, use_service_accounts, disable_force_detach;
 };
 
 struct process {
@@ -216,6 +216,8 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
          "How long a new node may take to post its first status before it is marked unhealthy"},
         {"node-eviction-rate", FLAG_STRING, &f->node_eviction_rate,
          "Number of failed nodes per second, in each zone, whose pods are evicted"},
+        {"disable-force-detach-on-timeout", FLAG_BOOL, &f->disable_force_detach,
+         "Do not detach a mounted volume from an unhealthy node six minutes after its pod was deleted"},
         {"terminated-pod-gc-threshold", FLAG_INT, &f->terminated_pod_gc_threshold,
          "Number of terminated pods to keep before deleting some; 0 keeps all"},
         {"horizontal-pod-autoscaler-sync-period", FLAG_DURATION_MS, &f->autoscaler.sync_period_ms,
@@ -268,7 +270,6 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         FLAGS_MEANINGLESS_FOR_CLIENTS,
         {"configure-cloud-routes,enable-garbage-collector,enable-leader-migration,"
          "disable-attach-detach-reconcile-sync,"
-         "disable-force-detach-on-timeout,"
          "enable-dynamic-provisioning,enable-hostpath-provisioner",
          FLAG_MEANINGLESS_BOOL, NULL, NULL},
         {"service-account-private-key-file,cluster-name,cloud-config,"
@@ -356,6 +357,8 @@ static void use_flags(const struct flags *f, struct manager_options *o)
     o->node_startup_grace_period_ms = f->node_startup_grace_period_ms;
     o->node_eviction_rate = strtod(f->node_eviction_rate, NULL);
     o->terminated_pod_gc_threshold = f->terminated_pod_gc_threshold;
+    if (f->disable_force_detach)
+        o->force_detach_ms = 0;
     o->legacy_token_clean_up_ms = f->legacy_token_clean_up_ms;
     o->autoscaler = f->autoscaler;
     o->autoscaler.tolerance = strtod(f->autoscaler_tolerance, NULL);

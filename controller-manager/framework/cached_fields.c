@@ -21,7 +21,8 @@ static const char pod_fields[] =
     "status.conditions.type status.conditions.status status.conditions.lastTransitionTime "
     "status.conditions.reason status.resourceClaimStatuses status.extendedResourceClaimStatus "
     CONTAINER_STATUS("status.containerStatuses")
-    CONTAINER_STATUS("status.initContainerStatuses");
+    CONTAINER_STATUS("status.initContainerStatuses")
+    CONTAINER_STATUS("status.ephemeralContainerStatuses");
 // clang-format on
 
 static const char node_fields[] = "metadata spec status.conditions status.addresses "

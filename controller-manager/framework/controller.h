@@ -92,6 +92,8 @@ struct manager_options {
     double node_eviction_rate;           /* nodes tainted NoExecute per second and zone; 0.1 */
     int64_t terminated_pod_gc_threshold; /* 12500; 0 or less: none is removed */
     int64_t pod_gc_period_ms, pod_gc_quarantine_ms;
+    /* How long a node that is not ready may keep a volume that no pod needs; 0: for ever. */
+    int64_t force_detach_ms;
     int64_t namespace_settle_ms; /* between the first sight of a deletion and finalizing */
     const struct worker_count *worker_counts; /* ended by a NULL name; NULL: as the types say */
     int64_t discovery_period_ms; /* how often the garbage collector looks for new resources */

@@ -68,6 +68,7 @@ void manager_default_options(struct manager_options *o)
         .terminated_pod_gc_threshold = 12500,
         .pod_gc_period_ms = 20000,
         .pod_gc_quarantine_ms = 40000,
+        .force_detach_ms = 360000,
         .namespace_settle_ms = 1000,
         .discovery_period_ms = 30000,
         .autoscaler = {.sync_period_ms = 15000,

@@ -1,12 +1,13 @@
 /* Has volumes attached to the nodes of their pods, and detached when the last such pod has ended
  * there: for drivers that need it (CSIDriver's attachRequired), by VolumeAttachments that the
  * driver's external attacher follows. A node's status.volumesAttached says what its kubelet may
- * mount.
- *
+ * mount. A disk is identified by its driver and handle, which an attachment's name is a hash of:
+ * its PersistentVolume may be missing, and several of them may describe one disk.
  * The key is a node. https://kubernetes-csi.github.io/docs/external-attacher.html */
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/base/text.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -22,22 +23,21 @@
 #define NODE_INDEX     "node"
 #define USERS_INDEX    "node-with-claims"
 #define CLAIM_INDEX    "claim"
+#define DRIVER_INDEX   "driver"
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
 
-enum {
-    UNMOUNT_MAX_MS =
-        360000, /* Kubernetes' maxWaitForUnmountDuration: for nodes that are not healthy */
-    CACHE_WAIT_MS = 20,
-    WORKERS = 4
-};
+enum { CACHE_WAIT_MS = 20, WORKERS = 4 };
 
 struct attach {
     struct informer *nodes, *pods, *claims, *volumes, *drivers, *attachments;
     struct recorder *recorder;
     pthread_mutex_t attaching; /* from the look at other nodes until the attachment is made */
-    struct expectations *made; /* attachments, by their volume */
-    pthread_mutex_t lock;
-    struct strmap unwanted; /* attachment's name -> int64_t *, since when; guarded by lock */
+    struct expectations *made; /* attachments, by their disk */
+    pthread_mutex_t lock;      /* guards the rest */
+    struct strmap unwanted;    /* attachment's name -> since when, in monotonic ms */
+    struct strmap deleted;     /* UIDs of the attachments for which a deletion was sent */
+    struct strmap waiting;     /* names of the nodes that wait for a disk to be detached elsewhere */
+    struct strmap last_seen;   /* name -> the node, if it had volumes in use; outlives the Node */
 };
 
 /* --- what the node's pods want --- */
@@ -50,6 +50,9 @@ struct wish {
 struct wishes {
     struct wish *items;
     size_t count;
+    /* What pods use without its disk being known: the keys of claims that are missing or unbound,
+     * and the names of volumes that are missing or not bound to their claim. */
+    struct strmap unknown_claims, unknown_volumes;
 };
 
 static void wishes_clear(struct wishes *w)
@@ -61,6 +64,8 @@ static void wishes_clear(struct wishes *w)
         free(w->items[i].unique);
     }
     free(w->items);
+    strmap_clear(&w->unknown_claims, NULL);
+    strmap_clear(&w->unknown_volumes, NULL);
 }
 #define cleanup_wishes __attribute__((cleanup(wishes_clear)))
 
@@ -69,12 +74,13 @@ static bool has_ended(const cJSON *pod)
 {
     if (pod_terminal(pod))
         return true;
+    static const char *const lists[] = {"status.initContainerStatuses", "status.containerStatuses",
+                                        "status.ephemeralContainerStatuses"};
     const cJSON *s;
-    cJSON_ArrayForEach(s, json_path(pod, "status.containerStatuses"))
-    {
-        if (json_path(s, "state.running"))
-            return false;
-    }
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        cJSON_ArrayForEach (s, json_path(pod, lists[i]))
+            if (!json_path(s, "state.terminated") && !json_path(s, "state.waiting"))
+                return false;
     return meta_deleting(pod);
 }
 
@@ -84,66 +90,152 @@ static bool must_attach(struct attach *a, const char *driver)
     return !d || json_bool(d->json, "spec.attachRequired", true);
 }
 
-struct collect {
-    struct attach *a;
-    const char *node;
-    struct kube_object *pod;
-    struct wishes *out;
-};
-
-static void add_wish(void *ctx, const char *claim_key)
+static const char *volume_of(const cJSON *attachment)
 {
-    struct collect *c = ctx;
-    cleanup_object struct kube_object *claim = informer_get(c->a->claims, claim_key);
+    return json_str_or(attachment, "spec.source.persistentVolumeName", "");
+}
+
+static void add_wish(struct attach *a, struct kube_object *pod, const cJSON *volume,
+                     struct wishes *out)
+{
+    bool ephemeral;
+    cleanup_free char *claim_name = pod_volume_claim(pod->json, volume, &ephemeral);
+    if (!claim_name)
+        return;
+    cleanup_free char *key = mem_printf("%s/%s", pod->ns, claim_name);
+    cleanup_object struct kube_object *claim = informer_get(a->claims, key);
     const char *name = claim ? json_str_or(claim->json, "spec.volumeName", "") : "";
-    cleanup_object struct kube_object *pv = *name ? informer_get(c->a->volumes, name) : NULL;
-    const char *driver = pv ? json_str(pv->json, "spec.csi.driver") : NULL;
-    if (!driver || !volume_is_bound_to(pv->json, claim->json) || !must_attach(c->a, driver))
+    cleanup_object struct kube_object *pv = *name ? informer_get(a->volumes, name) : NULL;
+    if (claim && ephemeral && !claim_is_of_pod(claim->json, pod->json))
+        return;
+    if (!pv || !volume_is_bound_to(pv->json, claim->json)) {
+        strmap_add(*name ? &out->unknown_volumes : &out->unknown_claims, *name ? name : key);
+        return;
+    }
+    const char *driver = json_str(pv->json, "spec.csi.driver");
+    if (!driver || !must_attach(a, driver))
         return;
     const char *handle = json_str_or(pv->json, "spec.csi.volumeHandle", "");
-    c->out->items = mem_realloc(c->out->items, (c->out->count + 1) * sizeof(*c->out->items));
-    c->out->items[c->out->count++] =
-        (struct wish){.pod = kube_object_ref(c->pod),
-                      .volume = kube_object_ref(pv),
-                      .name = volume_attachment_name(driver, handle, c->node),
-                      .unique = volume_unique_name(driver, handle)};
+    const char *node = json_str_or(pod->json, "spec.nodeName", "");
+    ARRAY_GROW(out->items, out->count);
+    out->items[out->count++] = (struct wish){.pod = kube_object_ref(pod),
+                                             .volume = kube_object_ref(pv),
+                                             .name = volume_attachment_name(driver, handle, node),
+                                             .unique = volume_unique_name(driver, handle)};
+}
+
+static void add_wishes(struct attach *a, struct kube_object *pod, struct wishes *out)
+{
+    const cJSON *volume;
+    if (!has_ended(pod->json))
+        cJSON_ArrayForEach (volume, json_path(pod->json, "spec.volumes"))
+            add_wish(a, pod, volume, out);
 }
 
 static void collect_wishes(struct attach *a, const char *node, struct wishes *out)
 {
     cleanup_objects struct kube_object_list pods = {0};
     informer_by_index(a->pods, USERS_INDEX, node, &pods);
-    for (size_t i = 0; i < pods.count; i++) {
-        struct collect c = {.a = a, .node = node, .pod = pods.items[i], .out = out};
-        if (!has_ended(pods.items[i]->json))
-            index_pod_claims(pods.items[i]->json, add_wish, &c);
-    }
+    for (size_t i = 0; i < pods.count; i++)
+        add_wishes(a, pods.items[i], out);
+}
+
+static bool is_wished(const struct wishes *w, const char *name)
+{
+    for (size_t i = 0; i < w->count; i++)
+        if (!strcmp(w->items[i].name, name))
+            return true;
+    return false;
+}
+
+/* Whether the attachment may belong to a pod whose claim or volume cannot be found. */
+static bool may_be_wished(struct attach *a, const struct wishes *w, const cJSON *attachment)
+{
+    if (strmap_has(&w->unknown_volumes, volume_of(attachment)))
+        return true;
+    if (!w->unknown_claims.count)
+        return false;
+    cleanup_object struct kube_object *pv = informer_get(a->volumes, volume_of(attachment));
+    const cJSON *ref = pv ? json_path(pv->json, "spec.claimRef") : NULL;
+    cleanup_free char *key =
+        mem_printf("%s/%s", json_str_or(ref, "namespace", ""), json_str_or(ref, "name", ""));
+    return !ref || strmap_has(&w->unknown_claims, key);
 }
 
 /* --- attaching --- */
 
-static const char *volume_of(const cJSON *attachment)
+static void index_driver(const cJSON *attachment, void (*add)(void *, const char *), void *ctx)
 {
-    return json_str_or(attachment, "spec.source.persistentVolumeName", "");
+    cleanup_free char *value =
+        mem_printf("%s" INFORMER_GROUP "%s", json_str_or(attachment, "spec.attacher", ""),
+                   json_str_or(attachment, "spec.nodeName", ""));
+    add(ctx, value);
 }
 
-static void index_volume(const cJSON *attachment, void (*add)(void *, const char *), void *ctx)
+static bool note_node(void *nodes, const char *node)
 {
-    add(ctx, volume_of(attachment));
-}
-
-/* A volume for one node at a time is on another still. */
-static bool is_elsewhere(struct attach *a, const struct wish *w, const char *node)
-{
-    const cJSON *modes = json_path(w->volume->json, "spec.accessModes");
-    if (json_has_str(modes, "ReadWriteMany") || json_has_str(modes, "ReadOnlyMany"))
-        return false;
-    cleanup_objects struct kube_object_list all = {0};
-    informer_by_index(a->attachments, "volume", w->volume->name, &all);
-    for (size_t i = 0; i < all.count; i++)
-        if (strcmp(json_str_or(all.items[i]->json, "spec.nodeName", ""), node) != 0)
-            return true;
+    strmap_add(nodes, node);
     return false;
+}
+
+static bool allows_many_nodes(const struct kube_object *volume)
+{
+    const cJSON *modes = json_path(volume ? volume->json : NULL, "spec.accessModes");
+    return json_has_str(modes, "ReadWriteMany") || json_has_str(modes, "ReadOnlyMany");
+}
+
+/* Another node that has the disk and cannot share it, or NULL. The caller frees the name. */
+static char *find_exclusive_node(struct attach *a, const struct wish *w, const char *node)
+{
+    const char *driver = json_str_or(w->volume->json, "spec.csi.driver", "");
+    const char *handle = json_str_or(w->volume->json, "spec.csi.volumeHandle", "");
+    cleanup_strmap struct strmap nodes = {0};
+    const struct informer_group_filter filter = {.by_name = note_node, .ctx = &nodes};
+    informer_filter_groups(a->attachments, DRIVER_INDEX, driver, &filter, NULL);
+    strmap_remove(&nodes, node);
+    STRMAP_EACH (other, &nodes) {
+        cleanup_free char *name = volume_attachment_name(driver, handle, other->key);
+        cleanup_object struct kube_object *va = informer_get(a->attachments, name);
+        cleanup_object struct kube_object *pv =
+            va ? informer_get(a->volumes, volume_of(va->json)) : NULL;
+        if (va && !(allows_many_nodes(w->volume) && (!pv || allows_many_nodes(pv))))
+            return mem_strdup(other->key);
+    }
+    return NULL;
+}
+
+/* Pods of other namespaces are only counted, since their names are not this pod's business. */
+static void report_multi_attach(struct attach *a, const struct wish *w, const char *other_node)
+{
+    cleanup_wishes struct wishes others = {0};
+    collect_wishes(a, other_node, &others);
+    cleanup_buf struct buf users = {0};
+    int foreign = 0;
+    for (const struct wish *other = others.items; other < others.items + others.count; other++) {
+        if (!same_text(other->unique, w->unique))
+            continue;
+        if (same_text(other->pod->ns, w->pod->ns))
+            buf_printf(&users, "%s%s", users.len ? ", " : "pod(s) ", other->pod->name);
+        else
+            foreign++;
+    }
+    if (foreign)
+        buf_printf(&users, "%s%d pod(s) in different namespaces", users.len ? " and " : "", foreign);
+    recorder_event(a->recorder, w->pod->json, "Warning", "FailedAttachVolume",
+                   "Multi-Attach error for volume \"%s\" Volume is already %s%s", w->volume->name,
+                   users.len ? "used by "
+                             : "exclusively attached to one node and can't be attached to another",
+                   buf_str(&users));
+}
+
+static void set_member(struct attach *a, struct strmap *set, const char *key, bool is_member)
+{
+    pthread_mutex_lock(&a->lock);
+    if (is_member)
+        strmap_add(set, key);
+    else
+        strmap_remove(set, key);
+    pthread_mutex_unlock(&a->lock);
 }
 
 static bool attach_if_free(struct controller *c, const struct wish *w, const char *node,
@@ -151,17 +243,16 @@ static bool attach_if_free(struct controller *c, const struct wish *w, const cha
 {
     struct attach *a = c->state;
     /* A cache that lacks our last attachment would show the volume as free. */
-    if (!expectations_met(a->made, w->volume->name, a->attachments)) {
+    if (!expectations_met(a->made, w->unique, a->attachments)) {
         workqueue_add_after(c->queue, node, CACHE_WAIT_MS);
         return true;
     }
-    if (is_elsewhere(a, w, node)) {
-        recorder_event(a->recorder, w->pod->json, "Warning", "FailedAttachVolume",
-                       "Multi-Attach error for volume \"%s\" Volume is already exclusively "
-                       "attached to one node and can't "
-                       "be attached to another",
-                       w->volume->name);
-        return true; /* its detachment brings us back */
+    cleanup_free char *other_node = find_exclusive_node(a, w, node);
+    if (other_node) {
+        report_multi_attach(a, w, other_node);
+        set_member(a, &a->waiting, node, true);
+        cleanup_free char *still = find_exclusive_node(a, w, node);
+        return still != NULL; /* otherwise its detachment came too early to bring us back */
     }
     cleanup_json cJSON *o = cJSON_CreateObject();
     json_set_str(o, "apiVersion", "storage.k8s.io/v1");
@@ -175,7 +266,11 @@ static bool attach_if_free(struct controller *c, const struct wish *w, const cha
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *made = kube_create(c->client, path, o, &e);
     if (made)
-        expectations_wrote(a->made, w->volume->name, meta_version(made));
+        expectations_wrote(a->made, w->unique, meta_version(made));
+    if (outcome_unknown(e) || kube_error_is(e, "AlreadyExists")) {
+        cleanup_free char *own_path = mem_printf("%s/%s", path, w->name);
+        expectations_maybe_created(a->made, w->unique, c->client, own_path);
+    }
     return write_settled(made, &e, "AlreadyExists", err);
 }
 
@@ -193,22 +288,40 @@ static bool attach(struct controller *c, const struct wish *w, const char *node,
 static int64_t unwanted_since(struct attach *a, const char *name)
 {
     pthread_mutex_lock(&a->lock);
-    int64_t *since = strmap_get(&a->unwanted, name);
-    if (!since) {
-        since = mem_alloc(sizeof(*since));
-        *since = time_monotonic_ms();
-        strmap_put(&a->unwanted, name, since);
-    }
-    int64_t found = *since;
+    if (strmap_add(&a->unwanted, name))
+        strmap_at(&a->unwanted, name)->number = time_monotonic_ms();
+    int64_t since = strmap_number(&a->unwanted, name, 0);
     pthread_mutex_unlock(&a->lock);
-    return found;
+    return since;
 }
 
-static void wanted_again(struct attach *a, const char *name)
+/* The entry of a node's volumesInUse or volumesAttached that is the attachment's disk, or NULL. */
+static const char *find_disk(const cJSON *list, const cJSON *attachment)
+{
+    const char *driver = json_str_or(attachment, "spec.attacher", "");
+    cleanup_free char *prefix = volume_unique_name(driver, "");
+    const cJSON *entry;
+    cJSON_ArrayForEach (entry, list) {
+        const char *unique = cJSON_IsString(entry) ? entry->valuestring : json_str_or(entry, "name", "");
+        const char *handle = text_after(unique, prefix);
+        cleanup_free char *name =
+            handle ? volume_attachment_name(driver, handle, json_str_or(attachment, "spec.nodeName", ""))
+                   : NULL;
+        if (name && same_text(name, meta_name(attachment)))
+            return unique;
+    }
+    return NULL;
+}
+
+/* node: NULL if the Node was deleted. Its machine may still run, so its last report counts. */
+static bool is_mounted(struct attach *a, const cJSON *node, const cJSON *attachment)
 {
     pthread_mutex_lock(&a->lock);
-    free(strmap_remove(&a->unwanted, name));
+    cleanup_object struct kube_object *last =
+        kube_object_ref(strmap_get(&a->last_seen, json_str_or(attachment, "spec.nodeName", "")));
     pthread_mutex_unlock(&a->lock);
+    const cJSON *reporter = node ? node : last ? last->json : NULL;
+    return find_disk(json_path(reporter, "status.volumesInUse"), attachment) != NULL;
 }
 
 static bool is_out_of_service(const cJSON *node)
@@ -222,44 +335,76 @@ static bool is_out_of_service(const cJSON *node)
     return false;
 }
 
-/* May it go, though the kubelet does not say that it has unmounted the volume? node NULL: there is
- * none. */
+/* For an attachment that no pod needs. node: NULL if there is none. */
 static bool may_detach(struct controller *c, const cJSON *node, const char *key,
-                       const struct kube_object *va, const char *unique)
+                       const struct kube_object *va)
 {
-    if (!node || !unique || !json_has_str(json_path(node, "status.volumesInUse"), unique) ||
-        is_out_of_service(node))
+    int64_t since = unwanted_since(c->state, va->name);
+    int64_t limit = manager_config(c->manager)->force_detach_ms;
+    if (!is_mounted(c->state, node, va->json) || is_out_of_service(node))
         return true;
-    if (condition_is(node, "Ready", "True"))
+    if (condition_is(node, "Ready", "True") || !limit)
         return false; /* its status will tell, and bring us back */
-    int64_t left = unwanted_since(c->state, va->name) + UNMOUNT_MAX_MS - time_monotonic_ms();
+    int64_t left = since + limit - time_monotonic_ms();
     if (left > 0)
         workqueue_add_after(c->queue, key, left);
     return left <= 0;
 }
 
-/* The kubelet may have begun to use it just now: the API's word, not the cache's. */
-static bool detach(struct controller *c, const char *key, const struct kube_object *va,
-                   const char *unique, struct error **err)
+/* False if a pod that the cache does not show needs the attachment, or if the list fails. */
+static bool is_unwanted_now(struct controller *c, const char *node, const struct kube_object *va,
+                            struct error **err)
 {
-    cleanup_free char *node_path = kube_path_new("v1", "nodes", NULL, key, NULL);
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *node = kube_get(c->client, node_path, &e);
-    if (!node && !kube_error_is(e, "NotFound"))
-        return write_settled(false, &e, NULL, err);
-    if (!may_detach(c, node, key, va, unique))
-        return true;
-    cleanup_free char *path =
-        kube_path_new("storage.k8s.io/v1", "volumeattachments", NULL, va->name, NULL);
-    cleanup_error struct error *failure = NULL;
-    if (!kube_delete(c->client, path, va->uid, -1, NULL, &failure) &&
-        !kube_error_is(failure, "NotFound") && !kube_error_is(failure, "Conflict")) {
-        error_move(err, failure);
-        failure = NULL;
-        return false;
+    cleanup_free char *path = mem_printf("/api/v1/pods?fieldSelector=spec.nodeName%%3D%s", node);
+    cleanup_json cJSON *list = kube_get(c->client, path, err);
+    cleanup_wishes struct wishes wishes = {0};
+    const cJSON *item;
+    cJSON_ArrayForEach (item, json_get(list, "items")) {
+        cleanup_object struct kube_object *pod = kube_object_new(json_dup(item));
+        add_wishes(c->state, pod, &wishes);
     }
-    log_info("Detaching a volume", "attachment", va->name, "node", key);
-    wanted_again(c->state, va->name);
+    return list && !is_wished(&wishes, va->name) && !may_be_wished(c->state, &wishes, va->json);
+}
+
+/* A kubelet reports a volume as in use, and mounts it only if volumesAttached then lists it. So a
+ * live Node that has it in neither list shows that it is not mounted, and will not be. */
+static bool detach(struct controller *c, const char *key, const struct kube_object *va,
+                   struct error **err)
+{
+    struct attach *a = c->state;
+    cleanup_free char *node_path = kube_path_new("v1", "nodes", NULL, key, NULL);
+    cleanup_json cJSON *node = NULL;
+    if (!read_live(c->client, node_path, NULL, &node, err))
+        return false;
+    if (!may_detach(c, node, key, va) ||
+        find_disk(json_path(node, "status.volumesAttached"), va->json))
+        return false; /* the cache is behind */
+    bool is_forced = is_mounted(a, node, va->json);
+    if (is_forced && !is_unwanted_now(c, key, va, err))
+        return false;
+    log_info(is_forced ? "Detaching a mounted volume by force" : "Detaching a volume", "attachment",
+             va->name, "node", key);
+    set_member(a, &a->deleted, va->uid, true);
+    cleanup_free char *path = object_path("storage.k8s.io/v1", "volumeattachments", va->json);
+    return delete_observed(c->client, path, va->json, (struct deletion){.any_version = true}, err);
+}
+
+/* The cache may not show our own deletion yet, and the kubelet must not be offered that disk. */
+static bool find_if_detaching(struct controller *c, const struct kube_object *va, bool *detaching,
+                              struct error **err)
+{
+    struct attach *a = c->state;
+    pthread_mutex_lock(&a->lock);
+    bool was_sent = strmap_has(&a->deleted, va->uid);
+    pthread_mutex_unlock(&a->lock);
+    *detaching = was_sent || meta_deleting(va->json);
+    if (!was_sent || meta_deleting(va->json))
+        return true;
+    cleanup_free char *path = object_path("storage.k8s.io/v1", "volumeattachments", va->json);
+    cleanup_json cJSON *live = NULL;
+    if (!read_live(c->client, path, va->uid, &live, err))
+        return false;
+    *detaching = !live || meta_deleting(live);
     return true;
 }
 
@@ -310,13 +455,21 @@ static bool see_to(struct controller *c, struct wish *w, const struct kube_objec
                    struct error **err)
 {
     struct attach *a = c->state;
-    wanted_again(a, w->name);
+    set_member(a, &a->unwanted, w->name, false);
     cleanup_object struct kube_object *va = informer_get(a->attachments, w->name);
     if (!va)
         return attach(c, w, node->name, err);
-    if (meta_deleting(va->json))
+    bool detaching;
+    if (!find_if_detaching(c, va, &detaching, err))
+        return false;
+    if (detaching)
         return true; /* made anew when it is gone */
     w->attached = json_bool(va->json, "status.attached", false);
+    if (w->attached && !was_told(node, w->unique)) {
+        pthread_mutex_lock(&a->attaching);
+        expectations_met(a->made, w->unique, a->attachments); /* frees the record */
+        pthread_mutex_unlock(&a->attaching);
+    }
     const char *failure = json_str(va->json, "status.attachError.message");
     if (w->attached && !was_told(node, w->unique))
         recorder_event(a->recorder, w->pod->json, "Normal", "SuccessfulAttachVolume",
@@ -328,70 +481,83 @@ static bool see_to(struct controller *c, struct wish *w, const struct kube_objec
     return true;
 }
 
-static bool is_wished(const struct wishes *w, const char *name)
+/* By the form of its name: one that somebody else made is theirs to delete. */
+static bool is_ours(const struct kube_object *va)
 {
-    for (size_t i = 0; i < w->count; i++)
-        if (!strcmp(w->items[i].name, name))
-            return true;
-    return false;
+    enum { SHA256_DIGITS = 64 };
+    const char *hash = text_after(va->name, "csi-");
+    return *volume_of(va->json) && hash && strlen(hash) == SHA256_DIGITS &&
+           strspn(hash, "0123456789abcdef") == SHA256_DIGITS;
 }
 
-static char *unique_of(struct attach *a, const cJSON *attachment)
+/* Keeps a disk in volumesAttached whose PersistentVolume may be gone. */
+static void keep_attached(const cJSON *node, const cJSON *attachment, cJSON *attached)
 {
-    cleanup_object struct kube_object *pv = informer_get(a->volumes, volume_of(attachment));
-    const char *handle = pv ? json_str(pv->json, "spec.csi.volumeHandle") : NULL;
-    return handle ? volume_unique_name(json_str_or(attachment, "spec.attacher", ""), handle) : NULL;
+    const char *unique = find_disk(json_path(node, "status.volumesAttached"), attachment);
+    if (!unique)
+        unique = find_disk(json_path(node, "status.volumesInUse"), attachment);
+    if (unique && json_bool(attachment, "status.attached", false))
+        add_attached(attached, unique);
 }
 
-/* By its name: one that somebody else made is his to delete. */
-static bool is_ours(struct attach *a, const struct kube_object *va)
+static void remember_node(struct attach *a, const char *name, struct kube_object *node)
 {
-    cleanup_object struct kube_object *pv = informer_get(a->volumes, volume_of(va->json));
-    const char *handle = pv ? json_str(pv->json, "spec.csi.volumeHandle") : NULL;
-    cleanup_free char *name = volume_attachment_name(json_str_or(va->json, "spec.attacher", ""),
-                                                     handle ? handle : "", json_str_or(va->json, "spec.nodeName", ""));
-    /* Without its volume the name cannot be worked out again, only what it looks like. */
-    return handle ? strcmp(va->name, name) == 0
-                  : strlen(va->name) == strlen(name) && strncmp(va->name, "csi-", 4) == 0;
+    pthread_mutex_lock(&a->lock);
+    kube_object_unref(node ? strmap_put(&a->last_seen, name, kube_object_ref(node))
+                           : strmap_remove(&a->last_seen, name));
+    pthread_mutex_unlock(&a->lock);
 }
 
+/* Sorts the attachments that no known volume needs: those to delete, and those that stay listed. */
+static bool sort_others(struct controller *c, const char *key, const cJSON *node,
+                        const struct wishes *wishes, struct kube_object_list *going,
+                        cJSON *attached, struct error **err)
+{
+    struct attach *a = c->state;
+    cleanup_objects struct kube_object_list all = {0};
+    informer_by_index(a->attachments, NODE_INDEX, key, &all);
+    if (!node && !all.count)
+        remember_node(a, key, NULL);
+    for (size_t i = 0; i < all.count; i++) {
+        struct kube_object *va = all.items[i];
+        bool detaching = true;
+        if (is_ours(va) && !is_wished(wishes, va->name) && !find_if_detaching(c, va, &detaching, err))
+            return false;
+        if (detaching)
+            continue;
+        bool is_needed = may_be_wished(a, wishes, va->json);
+        if (is_needed)
+            set_member(a, &a->unwanted, va->name, false);
+        if (is_needed || !may_detach(c, node, key, va))
+            keep_attached(node, va->json, attached);
+        else
+            object_list_add(going, va);
+    }
+    return true;
+}
+
+/* One volume's failure does not hold up the others. */
 static bool sync_node_attachments(struct controller *c, const char *key, struct error **err)
 {
     struct attach *a = c->state;
     cleanup_object struct kube_object *node = informer_get(a->nodes, key);
     cleanup_wishes struct wishes wishes = {0};
-    if (node)
-        collect_wishes(a, key, &wishes);
+    collect_wishes(a, key, &wishes);
     cleanup_json cJSON *attached = cJSON_CreateArray();
-    for (size_t i = 0; i < wishes.count; i++) {
-        if (!see_to(c, &wishes.items[i], node, err))
-            return false;
+    bool ok = true;
+    for (size_t i = 0; node && i < wishes.count; i++) {
+        ok &= see_to(c, &wishes.items[i], node, ok ? err : NULL);
         if (wishes.items[i].attached)
             add_attached(attached, wishes.items[i].unique);
     }
-    cleanup_objects struct kube_object_list all = {0}, going = {0};
-    informer_by_index(a->attachments, NODE_INDEX, key, &all);
-    going.items = mem_alloc((all.count + 1) * sizeof(*going.items));
-    for (size_t i = 0; i < all.count; i++) {
-        struct kube_object *va = all.items[i];
-        if (!*volume_of(va->json) ||
-            meta_deleting(va->json) || is_wished(&wishes, va->name) || !is_ours(a, va))
-            continue;
-        cleanup_free char *unique = unique_of(a, va->json);
-        if (may_detach(c, node ? node->json : NULL, key, va, unique))
-            going.items[going.count++] = kube_object_ref(va);
-        else if (unique && json_bool(va->json, "status.attached", false))
-            add_attached(attached, unique);
-    }
+    cleanup_objects struct kube_object_list going = {0};
     /* The kubelet must not mount what is about to go. */
-    if (node && !tell_node(c, node, attached, err))
+    if (!sort_others(c, key, node ? node->json : NULL, &wishes, &going, attached, ok ? err : NULL) ||
+        (node && !tell_node(c, node, attached, ok ? err : NULL)))
         return false;
-    for (size_t i = 0; i < going.count; i++) {
-        cleanup_free char *unique = unique_of(a, going.items[i]->json);
-        if (!detach(c, key, going.items[i], unique, err))
-            return false;
-    }
-    return true;
+    for (size_t i = 0; i < going.count; i++)
+        ok &= detach(c, key, going.items[i], ok ? err : NULL);
+    return ok;
 }
 
 /* --- what brings us here --- */
@@ -445,9 +611,7 @@ static void on_claim(void *userdata, enum informer_event event, const struct kub
 static void on_volume(void *userdata, enum informer_event event, const struct kube_object *old,
                       const struct kube_object *new_object)
 {
-    const struct attach *a = ((struct controller *)userdata)->state;
-    if (event == INFORMER_DELETED)
-        expectations_forget(a->made, old->name);
+    (void)old;
     const cJSON *ref =
         event == INFORMER_DELETED ? NULL : json_path(new_object->json, "spec.claimRef");
     if (!ref || !json_path(new_object->json, "spec.csi"))
@@ -467,9 +631,13 @@ static void on_attachment(void *userdata, enum informer_event event, const struc
     workqueue_add(c->queue, json_str_or(o->json, "spec.nodeName", ""));
     if (event != INFORMER_DELETED)
         return;
-    cleanup_object struct kube_object *pv = informer_get(a->volumes, volume_of(o->json));
-    if (pv)
-        on_volume(c, INFORMER_UPDATED, NULL, pv);
+    pthread_mutex_lock(&a->lock);
+    strmap_remove(&a->unwanted, o->name);
+    strmap_remove(&a->deleted, o->uid);
+    STRMAP_EACH (node, &a->waiting)
+        workqueue_add(c->queue, node->key);
+    strmap_clear(&a->waiting, NULL);
+    pthread_mutex_unlock(&a->lock);
 }
 
 static void on_node(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -478,6 +646,10 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
     static const char *const looked_at[] = {"status.volumesInUse", "status.volumesAttached",
                                             "spec.taints", "status.conditions"};
     struct controller *c = userdata;
+    if (new_object)
+        remember_node(c->state, new_object->name,
+                      json_path(new_object->json, "status.volumesInUse") ? (struct kube_object *)new_object
+                                                                         : NULL);
     bool changed = event != INFORMER_UPDATED;
     for (size_t i = 0; !changed && i < ARRAY_LEN(looked_at); i++)
         changed = !json_equal(json_path(old->json, looked_at[i]),
@@ -515,7 +687,7 @@ static void setup_attach_detach(struct controller *c)
     manager_index(c->manager, a->pods, USERS_INDEX, index_claim_users);
     manager_index(c->manager, a->pods, CLAIM_INDEX, index_pod_claims);
     manager_index(c->manager, a->attachments, NODE_INDEX, informer_index_node_name);
-    manager_index(c->manager, a->attachments, "volume", index_volume);
+    manager_index(c->manager, a->attachments, DRIVER_INDEX, index_driver);
     informer_add_handler(a->nodes, on_node, c);
     informer_add_handler(a->pods, on_pod, c);
     informer_add_handler(a->claims, on_claim, c);
@@ -527,7 +699,12 @@ static void setup_attach_detach(struct controller *c)
 static void free_attach_detach(struct controller *c)
 {
     struct attach *a = c->state;
-    strmap_clear(&a->unwanted, free);
+    strmap_clear(&a->unwanted, NULL);
+    strmap_clear(&a->deleted, NULL);
+    strmap_clear(&a->waiting, NULL);
+    STRMAP_EACH (node, &a->last_seen)
+        kube_object_unref(node->value);
+    strmap_clear(&a->last_seen, NULL);
     pthread_mutex_destroy(&a->lock);
     pthread_mutex_destroy(&a->attaching);
     expectations_free(a->made);

@@ -2,7 +2,7 @@
  * is the external attacher and the kubelets. */
 #include <check.h>
 #include "common/api/volumes.h"
-#include "tests/unit/controller-manager/cluster.h"
+#include "tests/unit/controller-manager/scenario.h"
 #include "tests/unit/suite.h"
 
 #define ATTACHMENTS "storage.k8s.io/v1/volumeattachments"
@@ -45,6 +45,16 @@ static void add_pod(struct cluster *c, const char *name, const char *node, const
     cluster_add(c, "v1/pods", text);
 }
 
+static int64_t force_detach_ms = 360000;
+
+static void start(struct cluster *c)
+{
+    struct manager_options options;
+    manager_default_options(&options);
+    options.force_detach_ms = force_detach_ms;
+    cluster_start(c, "persistentvolume-attach-detach-controller", &options);
+}
+
 /* One node with a pod, whose volume must be attached. */
 static struct cluster *begin(void)
 {
@@ -52,7 +62,7 @@ static struct cluster *begin(void)
     add_node(c, "n1", "True");
     add_volume(c, "v1", DRIVER, "ReadWriteOnce");
     add_pod(c, "p1", "n1", "v1");
-    cluster_start(c, "persistentvolume-attach-detach-controller", NULL);
+    start(c);
     return c;
 }
 
@@ -84,19 +94,6 @@ static bool node_has(struct cluster *c, const char *node, const char *volume)
     cleanup_free char *text = fake_field(c->api, "v1/nodes", "", node, "status.volumesAttached");
     cleanup_free char *unique = mem_printf("kubernetes.io/csi/" DRIVER "^h-%s\"", volume);
     return strstr(text, unique) != NULL;
-}
-
-static bool is_event(const cJSON *event, const void *text)
-{
-    cleanup_free char *all =
-        mem_printf("%s: %s", json_str_or(event, "reason", ""), json_str_or(event, "message", ""));
-    return strstr(all, text) != NULL;
-}
-
-static bool has_event(struct cluster *c, const char *text)
-{
-    cleanup_json cJSON *found = cluster_find(c, "v1/events", is_event, text);
-    return found != NULL;
 }
 
 /* Attaches it to n1. When the node has it, all rounds before this one are over. */
@@ -177,7 +174,8 @@ START_TEST(one_node_at_a_time)
     add_pod(c, "shares", "n2", "many");
     fake_eventually(is_asked(c, "many", "n1") && is_asked(c, "many", "n2"));
     add_pod(c, "p2", "n2", "v1");
-    fake_eventually(has_event(c, "FailedAttachVolume: Multi-Attach error for volume \"v1\""));
+    fake_eventually(has_event(c, "FailedAttachVolume: Multi-Attach error for volume \"v1\" Volume "
+                                 "is already used by pod(s) p1"));
     ck_assert(!is_asked(c, "v1", "n2"));
     fake_delete(c->api, "v1/pods", "x", "p1");
     fake_eventually(is_asked(c, "v1", "n2"));
@@ -208,12 +206,148 @@ START_TEST(nodes_out_of_service)
 }
 END_TEST
 
-START_TEST(nodes_that_are_gone)
+static struct cluster *begin_mounted(const char *ready)
 {
     struct cluster *c = begin();
-    fake_eventually(is_asked(c, "v1", "n1"));
-    fake_delete(c->api, "v1/nodes", "", "n1");
-    fake_eventually(cluster_count(c, ATTACHMENTS, NULL) == 0);
+    have_attached(c, "v1");
+    change(c, NODES, "n1",
+           "{'status':{'volumesInUse':['kubernetes.io/csi/" DRIVER "^h-v1'],"
+           "'conditions':[{'type':'Ready','status':'%s'}]}}",
+           ready);
+    cluster_wait_seen(c, "nodes");
+    return c;
+}
+
+START_TEST(a_deleted_node_keeps_its_disk_while_its_pod_exists)
+{
+    struct cluster *c = begin();
+    have_attached(c, "v1");
+    fake_delete(c->api, NODES, "", "n1");
+    fake_consistently(is_asked(c, "v1", "n1"));
+    fake_delete(c->api, PODS, "x", "p1");
+    fake_eventually(!is_asked(c, "v1", "n1"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(a_deleted_node_keeps_what_it_had_mounted)
+{
+    struct cluster *c = begin_mounted("True");
+    fake_delete(c->api, NODES, "", "n1");
+    fake_delete(c->api, PODS, "x", "p1");
+    fake_consistently(is_asked(c, "v1", "n1"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(a_terminating_pod_keeps_its_disk_while_a_container_runs)
+{
+    static const char *const lists[] = {"containerStatuses", "initContainerStatuses",
+                                        "ephemeralContainerStatuses"};
+    force_detach_ms = 1;
+    struct cluster *c = begin_mounted("Unknown");
+    change(c, PODS, "x/p1",
+           "{'metadata':{'deletionTimestamp':'2020-01-01T00:00:00Z'},"
+           "'status':{'%s':[{'name':'c','state':{'running':{}}}]}}",
+           lists[_i]);
+    fake_consistently(is_asked(c, "v1", "n1"));
+    change(c, PODS, "x/p1", "{'status':{'%s':[{'name':'c','state':{'terminated':{}}}]}}",
+           lists[_i]);
+    fake_eventually(!is_asked(c, "v1", "n1"));
+    cluster_free(c);
+}
+END_TEST
+
+/* Neither from a ready node, nor with --disable-force-detach-on-timeout. */
+START_TEST(a_mounted_disk_is_not_detached_by_force)
+{
+    force_detach_ms = _i ? 0 : 1;
+    struct cluster *c = begin_mounted(_i ? "Unknown" : "True");
+    fake_delete(c->api, PODS, "x", "p1");
+    fake_consistently(is_asked(c, "v1", "n1") && node_has(c, "n1", "v1"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(a_forced_detach_looks_for_pods_that_the_cache_lacks)
+{
+    struct cluster *c = begin_mounted("Unknown");
+    fake_delete(c->api, PODS, "x", "p1");
+    cluster_wait_seen(c, "pods");
+    fake_lag(c->api, PODS);
+    add_pod(c, "p2", "n1", "v1");
+    change(c, NODES, "n1", "{'spec':{'taints':[{'key':'node.kubernetes.io/out-of-service'}]}}");
+    fake_consistently(is_asked(c, "v1", "n1"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(a_mount_that_the_cache_lacks_prevents_the_detach)
+{
+    struct cluster *c = begin();
+    have_attached(c, "v1");
+    cluster_wait_seen(c, "nodes");
+    fake_lag(c->api, NODES);
+    change(c, NODES, "n1", "{'status':{'volumesInUse':['kubernetes.io/csi/" DRIVER "^h-v1']}}");
+    fake_delete(c->api, PODS, "x", "p1");
+    fake_consistently(is_asked(c, "v1", "n1"));
+    fake_lag(c->api, NULL);
+    fake_eventually(node_has(c, "n1", "v1"));
+    cluster_free(c);
+}
+END_TEST
+
+/* The volume, the claim, or both are removed, and the controller-manager restarts. */
+START_TEST(a_disk_outlives_its_objects)
+{
+    force_detach_ms = 1;
+    struct cluster *c = begin_mounted("Unknown");
+    if (_i != 0)
+        fake_delete(c->api, CLAIMS, "x", "v1");
+    if (_i != 1)
+        fake_delete(c->api, VOLUMES, "", "v1");
+    cluster_stop_manager(c);
+    start(c);
+    fake_eventually(manager_running(c->manager));
+    fake_consistently(is_asked(c, "v1", "n1") && node_has(c, "n1", "v1"));
+    change(c, NODES, "n1", "{'status':{'conditions':[{'type':'Ready','status':'True'}]}}");
+    fake_delete(c->api, PODS, "x", "p1");
+    fake_consistently(is_asked(c, "v1", "n1"));
+    change(c, NODES, "n1", "{'status':{'volumesInUse':null}}");
+    fake_eventually(!is_asked(c, "v1", "n1"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(two_volumes_of_one_disk_are_not_attached_to_two_nodes)
+{
+    struct cluster *c = begin();
+    have_attached(c, "v1");
+    add_node(c, "n2", "True");
+    add_volume(c, "twin", DRIVER, _i ? "ReadWriteMany" : "ReadWriteOnce");
+    change(c, VOLUMES, "twin", "{'spec':{'csi':{'volumeHandle':'h-v1'}}}");
+    cluster_wait_seen(c, "persistentvolumes");
+    add_pod(c, "p2", "n2", "twin");
+    fake_eventually(has_event(c, "Multi-Attach error") || is_asked(c, "v1", "n2"));
+    ck_assert(!is_asked(c, "v1", "n2"));
+    fake_delete(c->api, PODS, "x", "p1");
+    fake_eventually(is_asked(c, "v1", "n2"));
+    ck_assert(!is_asked(c, "v1", "n1"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(a_disk_that_is_being_detached_is_not_offered_to_the_kubelet)
+{
+    struct cluster *c = begin();
+    have_attached(c, "v1");
+    fake_lag(c->api, ATTACHMENTS);
+    fake_delete(c->api, PODS, "x", "p1");
+    fake_eventually(!is_asked(c, "v1", "n1"));
+    add_pod(c, "p2", "n1", "v1");
+    fake_consistently(!node_has(c, "n1", "v1"));
+    fake_lag(c->api, NULL);
+    have_attached(c, "v1");
     cluster_free(c);
 }
 END_TEST
@@ -244,7 +378,15 @@ int main(void)
     tcase_add_test(t, detaches_when_unmounted);
     tcase_add_test(t, one_node_at_a_time);
     tcase_add_test(t, nodes_out_of_service);
-    tcase_add_test(t, nodes_that_are_gone);
+    tcase_add_test(t, a_deleted_node_keeps_its_disk_while_its_pod_exists);
+    tcase_add_test(t, a_deleted_node_keeps_what_it_had_mounted);
+    tcase_add_loop_test(t, a_terminating_pod_keeps_its_disk_while_a_container_runs, 0, 3);
+    tcase_add_loop_test(t, a_mounted_disk_is_not_detached_by_force, 0, 2);
+    tcase_add_test(t, a_forced_detach_looks_for_pods_that_the_cache_lacks);
+    tcase_add_test(t, a_mount_that_the_cache_lacks_prevents_the_detach);
+    tcase_add_loop_test(t, a_disk_outlives_its_objects, 0, 3);
+    tcase_add_loop_test(t, two_volumes_of_one_disk_are_not_attached_to_two_nodes, 0, 2);
+    tcase_add_test(t, a_disk_that_is_being_detached_is_not_offered_to_the_kubelet);
     tcase_add_test(t, those_of_others_stay);
     suite_add_tcase(s, t);
     return suite_run(s);
