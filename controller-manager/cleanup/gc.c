@@ -20,8 +20,10 @@
 
 #define VIRTUAL_PREFIX                                                                             \
     "virtual/" /* keys of the deletion queue that only ask whether an unseen owner exists */
+#define VERIFY_PREFIX "verify/" /* and those of objects whose deletion may have been missed */
 #define RESYNC "resync"
 enum { SYNC_LIMIT_MS = 30000, NEW_DEFINITION_MS = 200, FINALIZER_ATTEMPTS = 5 };
+enum { UNSERVED_RESYNC_MS = 1000, ORPHANING_OWNERS_MAX = 10000 };
 
 struct monitor {
     char *api_version, *resource;
@@ -35,6 +37,9 @@ struct gc {
     pthread_mutex_t lock;
     pthread_cond_t changed; /* of synced and stopping */
     struct gc_graph graph;
+    /* UID of an owner that has orphaned its dependents -> when, in seconds since 1970. A dependent
+     * that the graph lacked at that time is orphaned when it appears, not deleted. */
+    struct strmap orphaning_owners;
     struct api_resources resources;
     struct monitor *monitors; /* of resources that nobody else follows */
     size_t monitor_count;
@@ -104,14 +109,18 @@ static bool set_error(struct error **err, struct error **e)
     return false;
 }
 
-/* A restarted apiserver may hide a kind that the last discovery still showed. It then answers 404
- * without naming an object, and the objects still exist. Those of a deleted CRD do not. */
-static bool is_kind_hidden(const char *api_version, const struct error *not_found)
+/* read_live(). If the version is not served, discovery is repeated soon. */
+static bool read_object(struct gc *gc, const char *path, const char *uid, cJSON **live,
+                        struct error **err)
 {
-    bool is_builtin = !strchr(api_version, '.') || strstr(api_version, ".k8s.io/");
-    const char *text = not_found->details;
-    cleanup_json cJSON *details = text ? json_parse(text, strlen(text), NULL) : NULL;
-    return is_builtin && !json_str(details, "name");
+    cleanup_error struct error *e = NULL;
+    if (read_live(gc->deletions->client, path, uid, live, &e))
+        return true;
+    if (!kube_error_is(e, "NotFound"))
+        return set_error(err, &e);
+    if (gc->discovery)
+        workqueue_add_after(gc->discovery->queue, RESYNC, UNSERVED_RESYNC_MS);
+    return false;
 }
 
 /* --- finalizers --- */
@@ -125,21 +134,11 @@ static bool detach_finalizer(struct gc *gc, const struct item *item, const char 
         return false;
     for (int attempt = 0;; attempt++) {
         cleanup_error struct error *e = NULL;
-        cleanup_json cJSON *live = kube_get(gc->deletions->client, path, &e);
-        if (!live)
-            return kube_error_is(e, "NotFound") || set_error(err, &e);
-        if (strcmp(meta_uid(live), item->uid) != 0 || !meta_has_finalizer(live, finalizer))
-            return true;
-        cleanup_json cJSON *patch = cJSON_CreateObject();
-        json_set_str(patch, "metadata.resourceVersion", json_str(live, "metadata.resourceVersion"));
-        cJSON *kept = json_ensure_array(patch, "metadata.finalizers");
-        const cJSON *f;
-        cJSON_ArrayForEach(
-            f, json_path(live, "metadata.finalizers")) if (!cJSON_IsString(f) ||
-                                                           strcmp(f->valuestring, finalizer) != 0)
-            cJSON_AddItemToArray(kept, json_dup(f));
-        cleanup_json cJSON *answer = kube_merge_patch(gc->deletions->client, path, patch, &e);
-        if (answer || kube_error_is(e, "NotFound"))
+        cleanup_json cJSON *live = NULL;
+        if (!read_object(gc, path, item->uid, &live, err))
+            return false;
+        if (!meta_has_finalizer(live, finalizer) ||
+            remove_finalizer(gc->deletions->client, path, live, finalizer, FINALIZER_BY_PATCH, NULL, &e))
             return true;
         if (!kube_error_is(e, "Conflict") || attempt == FINALIZER_ATTEMPTS)
             return set_error(err, &e);
@@ -167,29 +166,24 @@ static enum owner_state classify_owner(struct gc *gc, const struct item *item, c
                *kind = json_str_or(ref, "kind", "");
     const char *name = json_str_or(ref, "name", ""), *uid = json_str_or(ref, "uid", "");
     pthread_mutex_lock(&gc->lock);
-    bool absent = gc_graph_owner_known_absent(&gc->graph, api_version, kind, item->ns, name, uid);
+    enum gc_absence absent = gc_graph_owner_known_absent(&gc->graph, api_version, kind, item->ns, name, uid);
     pthread_mutex_unlock(&gc->lock);
-    if (absent)
+    if (absent == GC_CONFIRMED_ABSENT)
         return OWNER_DANGLING;
     bool namespaced = false;
     cleanup_free char *path = path_of(gc, api_version, kind, item->ns, name, &namespaced);
-    if (!path)
-        return OWNER_UNKNOWN;
+    if (!path) /* the objects of a deleted CRD cannot be asked for */
+        return absent == GC_SEEN_DELETED ? OWNER_DANGLING : OWNER_UNKNOWN;
     if (namespaced && !*item->ns)
         return OWNER_INVALID; /* a cluster-scoped object cannot have a namespaced owner: hands off
                                */
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *owner = kube_get(gc->deletions->client, path, &e);
-    if (!owner && !kube_error_is(e, "NotFound")) {
-        set_error(err, &e);
+    cleanup_json cJSON *owner = NULL;
+    if (!read_object(gc, path, uid, &owner, err))
         return OWNER_UNKNOWN;
-    }
-    if (!owner && is_kind_hidden(api_version, e))
-        return OWNER_UNKNOWN;
-    if (!owner || strcmp(meta_uid(owner), uid) != 0) {
+    if (!owner) {
         pthread_mutex_lock(&gc->lock);
         gc_graph_note_absent_owner(&gc->graph, api_version, kind, namespaced ? item->ns : "", name,
-                                   uid);
+                                   uid, GC_CONFIRMED_ABSENT);
         pthread_mutex_unlock(&gc->lock);
         return OWNER_DANGLING;
     }
@@ -211,7 +205,7 @@ static bool drop_owner_references(struct gc *gc, const char *path, const cJSON *
         cJSON_AddItemToArray(kept, json_dup(ref));
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = kube_merge_patch(gc->deletions->client, path, patch, &e);
-    return answer || kube_error_is(e, "NotFound") || set_error(err, &e);
+    return answer || is_object_gone(e) || set_error(err, &e);
 }
 
 /* Two objects that wait for each other's end would wait for ever. */
@@ -226,7 +220,7 @@ static bool unblock_owners(struct gc *gc, const char *path, const cJSON *live, s
     json_set(patch, "metadata.ownerReferences", refs);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = kube_merge_patch(gc->deletions->client, path, patch, &e);
-    return answer || kube_error_is(e, "NotFound") || set_error(err, &e);
+    return answer || is_object_gone(e) || set_error(err, &e);
 }
 
 /* Foreground deletion: when no dependent blocks any more, the object may go; else the dependents
@@ -262,6 +256,14 @@ static void tell_of_foreign_owner(struct gc *gc, const struct item *item, const 
                        json_str_or(ref, "name", ""), uid, item->ns);
 }
 
+static bool was_orphaned_by(struct gc *gc, const cJSON *live, const cJSON *ref)
+{
+    pthread_mutex_lock(&gc->lock);
+    int64_t orphaned = strmap_number(&gc->orphaning_owners, json_str(ref, "uid"), -1);
+    pthread_mutex_unlock(&gc->lock);
+    return meta_created(live) <= orphaned;
+}
+
 static bool collect_if_unowned(struct gc *gc, const struct item *item, const char *path,
                                const cJSON *live, struct error **err)
 {
@@ -270,6 +272,7 @@ static bool collect_if_unowned(struct gc *gc, const struct item *item, const cha
     if (!count)
         return true;
     size_t solid = 0, dangling = 0, waiting = 0;
+    bool orphaned = false;
     cleanup_free bool *keep = mem_alloc(count * sizeof(*keep));
     cJSON_ArrayForEach(ref, refs)
     {
@@ -281,6 +284,7 @@ static bool collect_if_unowned(struct gc *gc, const struct item *item, const cha
         case OWNER_DANGLING:
             tell_of_foreign_owner(gc, item, live, ref);
             dangling++;
+            orphaned |= was_orphaned_by(gc, live, ref);
             break;
         case OWNER_WAITING:
             waiting++;
@@ -293,7 +297,7 @@ static bool collect_if_unowned(struct gc *gc, const struct item *item, const cha
         }
         i++;
     }
-    if (solid)
+    if (solid || orphaned)
         return !dangling && !waiting ? true : drop_owner_references(gc, path, live, keep, err);
     if (waiting && item->has_dependents) {
         if (item->dependents_wait && !unblock_owners(gc, path, live, err))
@@ -323,31 +327,31 @@ static bool reconcile_deletion(struct controller *c, const char *key, struct err
 {
     struct gc *gc = c->state;
     bool only_virtual = strncmp(key, VIRTUAL_PREFIX, strlen(VIRTUAL_PREFIX)) == 0;
-    const char *uid = only_virtual ? key + strlen(VIRTUAL_PREFIX) : key;
+    bool verifies = strncmp(key, VERIFY_PREFIX, strlen(VERIFY_PREFIX)) == 0;
+    const char *uid = only_virtual || verifies ? strchr(key, '/') + 1 : key;
     if (!wait_synced(gc))
         return true;
     cleanup_item struct item item = {0};
     if (!item_of(gc, uid, &item) || (only_virtual && !item.is_virtual))
         return true;
-    if (item.being_deleted && !item.deleting_dependents)
+    if (item.being_deleted && !item.deleting_dependents && !verifies)
         return true;
     bool namespaced = true;
     cleanup_free char *path =
         path_of(gc, item.api_version, item.kind, item.ns, item.name, &namespaced);
     if (!path)
         return false;
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *live = kube_get(c->client, path, &e);
-    if (!live && !kube_error_is(e, "NotFound"))
-        return set_error(err, &e);
-    if (!live && is_kind_hidden(item.api_version, e))
+    cleanup_json cJSON *live = NULL;
+    if (!read_object(gc, path, item.uid, &live, err))
         return false;
-    if (!live || strcmp(meta_uid(live), item.uid) != 0) {
+    if (!live) {
         pthread_mutex_lock(&gc->lock);
         gc_graph_absent(&gc->graph, item.api_version, item.kind, item.ns, item.name, item.uid);
         pthread_mutex_unlock(&gc->lock);
         return true;
     }
+    if (verifies)
+        return true;
     if (item.is_virtual)
         return false; /* it exists; its own event is on the way */
     if (item.deleting_dependents)
@@ -374,9 +378,9 @@ static bool orphan_one(void *ctx, int i, struct error **err)
     }
     for (int attempt = 0;; attempt++) {
         cleanup_error struct error *e = NULL;
-        cleanup_json cJSON *live = kube_get(x->gc->deletions->client, path, &e);
-        if (!live)
-            return kube_error_is(e, "NotFound") || set_error(err, &e);
+        cleanup_json cJSON *live = NULL;
+        if (!read_object(x->gc, path, d->uid, &live, err))
+            return false;
         const cJSON *refs = json_path(live, "metadata.ownerReferences"), *ref;
         size_t count = cJSON_IsArray(refs) ? (size_t)cJSON_GetArraySize(refs) : 0, at = 0;
         cleanup_free bool *keep = mem_alloc((count + 1) * sizeof(*keep));
@@ -387,8 +391,7 @@ static bool orphan_one(void *ctx, int i, struct error **err)
             found = found || !keep[at];
             at++;
         }
-        if (strcmp(meta_uid(live), d->uid) != 0 || !found ||
-            drop_owner_references(x->gc, path, live, keep, &e))
+        if (!found || drop_owner_references(x->gc, path, live, keep, &e))
             return true;
         if (!kube_error_is(e, "Conflict") || attempt == FINALIZER_ATTEMPTS)
             return set_error(err, &e);
@@ -404,6 +407,9 @@ static bool reconcile_orphan(struct controller *c, const char *key, struct error
     if (!item_of(gc, key, &owner))
         return true;
     pthread_mutex_lock(&gc->lock);
+    strmap_at(&gc->orphaning_owners, key)->number = time_now_seconds();
+    if (gc->orphaning_owners.count > ORPHANING_OWNERS_MAX)
+        strmap_remove(&gc->orphaning_owners, gc->orphaning_owners.first->key);
     const struct gc_node *n = gc_graph_node(&gc->graph, key);
     size_t count = 0;
     struct item *dependents = NULL;
@@ -524,14 +530,28 @@ static void monitor_free(struct monitor *m)
     free(m->resource);
 }
 
+/* The monitor that takes over reports no deletion that happened in between. */
+static void verify_objects(struct gc *gc, const struct monitor *m)
+{
+    cleanup_objects struct kube_object_list objects = {0};
+    informer_list(m->informer, &objects);
+    for (size_t i = 0; i < objects.count; i++) {
+        cleanup_free char *key = mem_printf(VERIFY_PREFIX "%s", objects.items[i]->uid);
+        workqueue_add_after(gc->deletions->queue, key, UNSERVED_RESYNC_MS);
+    }
+}
+
 /* Resources that are served no more, or were not for a while: a new monitor lists them at once. */
 static void drop_monitors(struct gc *gc, const struct api_resources *served)
 {
     for (size_t i = 0; i < gc->monitor_count;) {
-        bool still = false;
-        for (size_t n = 0; n < served->count && !still; n++)
-            still = strcmp(served->items[n].api_version, gc->monitors[i].api_version) == 0 &&
-                    strcmp(served->items[n].resource, gc->monitors[i].resource) == 0;
+        const struct monitor *m = &gc->monitors[i];
+        bool still = false, continues = false;
+        for (size_t n = 0; n < served->count && !still; n++) {
+            bool same = same_resource(m->api_version, m->resource, &served->items[n]);
+            continues |= same;
+            still = same && strcmp(served->items[n].api_version, m->api_version) == 0;
+        }
         if (still && informer_served(gc->monitors[i].informer)) {
             i++;
             continue;
@@ -540,6 +560,8 @@ static void drop_monitors(struct gc *gc, const struct api_resources *served)
         struct monitor gone = gc->monitors[i];
         gc->monitors[i] = gc->monitors[--gc->monitor_count];
         pthread_mutex_unlock(&gc->lock);
+        if (continues)
+            verify_objects(gc, &gone);
         monitor_free(&gone);
     }
 }
@@ -570,14 +592,12 @@ static bool reconcile_discovery(struct controller *c, const char *key, struct er
     if (!discover_resources(c->client, &found, err))
         return false;
     workqueue_add_after(c->queue, key, manager_config(c->manager)->discovery_period_ms);
-    if (!found.failed)
-        drop_monitors(gc, &found);
+    api_resources_keep_failed(&found, &gc->resources);
+    drop_monitors(gc, &found);
     for (size_t i = 0; i < found.count && !manager_stopping(c->manager); i++)
         if (followed(&found.items[i]) && !shared_with_others(c, &found.items[i]) &&
             !monitored(gc, &found.items[i]))
             add_monitor(gc, &found.items[i]);
-    if (found.failed && gc->resources.count > found.count)
-        return true; /* what was known is more than what was learned */
     pthread_mutex_lock(&gc->lock);
     struct api_resources before = gc->resources;
     gc->resources = found;
@@ -645,6 +665,7 @@ static void free_garbage_collector(struct controller *c)
         monitor_free(&gc->monitors[i]);
     free(gc->monitors);
     gc_graph_clear(&gc->graph);
+    strmap_clear(&gc->orphaning_owners, NULL);
     api_resources_clear(&gc->resources);
     pthread_cond_destroy(&gc->changed);
     pthread_mutex_destroy(&gc->lock);

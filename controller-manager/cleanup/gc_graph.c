@@ -84,25 +84,30 @@ static void enqueue_node(struct gc_graph *g, const struct gc_node *n, int kind)
 static char *identity_text(const char *api_version, const char *kind, const char *ns,
                            const char *name, const char *uid)
 {
-    return mem_printf("%s|%s|%s|%s|%s", api_version, kind, ns, name, uid);
+    int group_length = strchr(api_version, '/') ? (int)strcspn(api_version, "/") : 0;
+    return mem_printf("%.*s|%s|%s|%s|%s", group_length, api_version, kind, ns, name, uid);
 }
 
 void gc_graph_note_absent_owner(struct gc_graph *g, const char *api_version, const char *kind,
-                                const char *ns, const char *name, const char *uid)
+                                const char *ns, const char *name, const char *uid,
+                                enum gc_absence how)
 {
     if (g->absent.count >= ABSENT_MAX)
         strmap_clear(&g->absent, NULL); /* it is a cache: the API will say so again */
     cleanup_free char *key = identity_text(api_version, kind, ns, name, uid);
-    strmap_put(&g->absent, key, g);
+    strmap_at(&g->absent, key)->number = how;
 }
 
-bool gc_graph_owner_known_absent(const struct gc_graph *g, const char *api_version,
-                                 const char *kind, const char *ns, const char *name,
-                                 const char *uid)
+enum gc_absence gc_graph_owner_known_absent(const struct gc_graph *g, const char *api_version,
+                                            const char *kind, const char *ns, const char *name,
+                                            const char *uid)
 {
+    const struct gc_node *n = gc_graph_node(g, uid);
+    if (n && !n->is_virtual)
+        return GC_NOT_KNOWN_ABSENT; /* it came back with a restored backup */
     cleanup_free char *here = identity_text(api_version, kind, ns, name, uid);
     cleanup_free char *cluster = identity_text(api_version, kind, "", name, uid);
-    return strmap_get(&g->absent, here) || strmap_get(&g->absent, cluster);
+    return strmap_number(&g->absent, here, strmap_number(&g->absent, cluster, GC_NOT_KNOWN_ABSENT));
 }
 
 /* --- edges --- */
@@ -302,7 +307,7 @@ void gc_graph_deleted(struct gc_graph *g, const char *uid)
     if (!n)
         return;
     if (n->dependents)
-        gc_graph_note_absent_owner(g, n->api_version, n->kind, n->ns, n->name, n->uid);
+        gc_graph_note_absent_owner(g, n->api_version, n->kind, n->ns, n->name, n->uid, GC_SEEN_DELETED);
     remove_node(g, n);
 }
 
@@ -341,7 +346,7 @@ void gc_graph_absent(struct gc_graph *g, const char *api_version, const char *ki
                      const char *name, const char *uid)
 {
     struct gc_node *n = gc_graph_node(g, uid);
-    gc_graph_note_absent_owner(g, api_version, kind, ns, name, uid);
+    gc_graph_note_absent_owner(g, api_version, kind, ns, name, uid, GC_CONFIRMED_ABSENT);
     if (!n)
         return;
     bool same_place =

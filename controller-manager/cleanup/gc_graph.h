@@ -42,7 +42,7 @@ struct gc_node {
 struct gc_graph {
     struct strmap nodes;    /* uid -> struct gc_node */
     struct strmap interned; /* text -> the same text, owned by the map's key */
-    struct strmap absent;   /* identities that the API said are not there */
+    struct strmap absent;   /* identity -> enum gc_absence */
     /* Whom to look at; called with the lock held. kind_of_look: */
     void (*look)(void *userdata, const struct gc_node *node, int kind_of_look);
     void *userdata;
@@ -57,11 +57,14 @@ void gc_graph_deleted(struct gc_graph *g, const char *uid);
 /* The API says that nothing with these coordinates and this uid exists. */
 void gc_graph_absent(struct gc_graph *g, const char *api_version, const char *kind, const char *ns,
                      const char *name, const char *uid);
+/* An informer also reports a deletion when it lists again and gets an older state. */
+enum gc_absence { GC_NOT_KNOWN_ABSENT, GC_SEEN_DELETED, GC_CONFIRMED_ABSENT };
 void gc_graph_note_absent_owner(struct gc_graph *g, const char *api_version, const char *kind,
-                                const char *ns, const char *name, const char *uid);
-bool gc_graph_owner_known_absent(const struct gc_graph *g, const char *api_version,
-                                 const char *kind, const char *ns, const char *name,
-                                 const char *uid);
+                                const char *ns, const char *name, const char *uid,
+                                enum gc_absence how);
+enum gc_absence gc_graph_owner_known_absent(const struct gc_graph *g, const char *api_version,
+                                            const char *kind, const char *ns, const char *name,
+                                            const char *uid);
 struct gc_node *gc_graph_node(const struct gc_graph *g, const char *uid); /* NULL if none */
 /* Dependents that hold up the deletion of their owner. Fills at most max; returns how many there
  * are. */

@@ -1,3 +1,6 @@
+/* Asks the API server for its groups, and each version of each group for its resources. A version
+ * that does not answer is recorded as failed and does not hide the others, so a caller can tell a
+ * resource that is not served from one that could not be asked for. */
 #include "controller-manager/framework/discovery.h"
 #include <stdlib.h>
 #include <string.h>
@@ -61,6 +64,7 @@ static void ask_group(struct kube_client *client, const char *api_version,
         return;
     }
     out->failed_count++;
+    strmap_add(&out->failed_versions, api_version);
     error_wrap(&e, "%s", api_version);
     error_move(out->failed ? NULL : &out->failed, e);
     e = NULL;
@@ -90,6 +94,7 @@ bool discover_resources(struct kube_client *client, struct api_resources *out, s
     if (!out->count) {
         error_move(err, out->failed);
         out->failed = NULL;
+        api_resources_clear(out);
         return false;
     }
     return true;
@@ -109,6 +114,22 @@ const struct api_resources *discovery_recall(struct discovery *d, struct kube_cl
     return &d->resources;
 }
 
+void api_resources_keep_failed(struct api_resources *found, const struct api_resources *known)
+{
+    for (size_t i = 0; i < known->count; i++) {
+        struct api_resource r = known->items[i];
+        if (!strmap_has(&found->failed_versions, r.api_version) ||
+            is_known(found, r.api_version, r.resource))
+            continue;
+        r.api_version = mem_strdup(r.api_version);
+        r.kind = mem_strdup(r.kind);
+        r.resource = mem_strdup(r.resource);
+        r.group = mem_strdup(r.group);
+        ARRAY_GROW(found->items, found->count);
+        found->items[found->count++] = r;
+    }
+}
+
 void api_resources_clear(struct api_resources *r)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -119,6 +140,7 @@ void api_resources_clear(struct api_resources *r)
     }
     free(r->items);
     error_free(r->failed);
+    strmap_clear(&r->failed_versions, NULL);
     *r = (struct api_resources){0};
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
+#include "common/base/strmap.h"
 #include "common/client/kube_client.h"
 
 struct api_resource {
@@ -15,9 +16,12 @@ struct api_resources {
     struct error *failed; /* the first group that could not be asked, or NULL: the others are there
                              nonetheless */
     int failed_count;
+    struct strmap failed_versions; /* their apiVersions */
 };
 /* False when nothing could be learned. Subresources are left out. Free with ..._clear. */
 bool discover_resources(struct kube_client *client, struct api_resources *out, struct error **err);
+/* Adds what was known of the versions that could not be asked this time. */
+void api_resources_keep_failed(struct api_resources *found, const struct api_resources *known);
 void api_resources_clear(struct api_resources *r);
 #define cleanup_resources __attribute__((cleanup(api_resources_clear)))
 

@@ -302,10 +302,24 @@ static bool cluster_parse_path(const char *path, struct fake_path *p)
     return true;
 }
 
+/* Prefixes of paths that are answered as by a server without that version, and as by a broken
+ * aggregated API. */
+static _Atomic(const char *) cluster_unserved, cluster_unavailable;
+
+static bool cluster_refuse(struct httpd_request *r, const char *prefix, int code)
+{
+    bool refused = prefix && !strncmp(httpd_path(r), prefix, strlen(prefix));
+    if (refused)
+        httpd_reply(r, code, "text/plain", "not here", strlen("not here"));
+    return refused;
+}
+
 static void cluster_handle(struct httpd_request *r, void *userdata)
 {
     struct fake_api *a = userdata;
     struct fake_path p;
+    if (cluster_refuse(r, cluster_unserved, 404) || cluster_refuse(r, cluster_unavailable, 503))
+        return;
     const char *path = httpd_path(r);
     bool discovery = !strcmp(path, "/apis") || !strcmp(path, "/api/v1") ||
                      (!strncmp(path, "/apis/", 6) && strchr(path + 6, '/') &&
