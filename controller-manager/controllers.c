@@ -1,8 +1,8 @@
 #include "controller-manager/controllers.h"
 #include "controller-manager/certificates/certificates.h"
 
-/* Setup in this order: the garbage collector comes last because it looks at every informer that the
- * others have made. */
+/* Set up in this order: the quota controller and the garbage collector come last because they look
+ * at every informer that the others have made. */
 const struct controller_type *const all_controllers[] = {
     &node_lifecycle_controller,
     &node_monitor_controller,
@@ -26,7 +26,6 @@ const struct controller_type *const all_controllers[] = {
     &service_cidr_controller,
     &service_ip_controller,
     &pod_gc_controller,
-    &resource_quota_controller,
     &disruption_controller,
     &stale_disruption_controller,
     &pvc_protection_controller,
@@ -55,6 +54,7 @@ const struct controller_type *const all_controllers[] = {
     &legacy_token_cleaner_controller,
     &trust_bundle_publisher,
     &pod_certificate_request_cleaner,
+    &resource_quota_controller,
     &garbage_collector,
     &garbage_collector_orphan,
     &garbage_collector_discovery,

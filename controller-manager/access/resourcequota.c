@@ -198,8 +198,7 @@ static bool finished(const struct kube_object *pod)
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
                    const struct kube_object *new_object)
 {
-    if (event == INFORMER_DELETED ||
-        (event == INFORMER_UPDATED && finished(new_object) && !finished(old)))
+    if (event == INFORMER_UPDATED && finished(new_object) && !finished(old))
         count_namespace(userdata, old->ns);
 }
 
@@ -207,9 +206,8 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
 static void on_changeable(void *userdata, enum informer_event event, const struct kube_object *old,
                           const struct kube_object *new_object)
 {
-    if (event == INFORMER_DELETED ||
-        (event == INFORMER_UPDATED &&
-         !json_equal(json_get(old->json, "spec"), json_get(new_object->json, "spec"))))
+    if (event == INFORMER_UPDATED &&
+        !json_equal(json_get(old->json, "spec"), json_get(new_object->json, "spec")))
         count_namespace(userdata, old->ns);
 }
 
@@ -236,15 +234,17 @@ static void setup_resource_quotas(struct controller *c)
     s->devices = (struct quota_claims){
         manager_informer(c->manager, "resource.k8s.io/v1", "resourceclaims"),
         manager_informer(c->manager, "resource.k8s.io/v1", "deviceclasses"), s->pods};
-    informer_add_handler(s->devices.claims, on_counted, c);
     informer_add_handler(s->quotas, on_quota, c);
     informer_add_handler(s->pods, on_pod, c);
     informer_add_handler(manager_informer(c->manager, "v1", "services"), on_changeable, c);
     informer_add_handler(manager_informer(c->manager, "v1", "persistentvolumeclaims"),
                          on_changeable, c);
     for (size_t i = 0; i < ARRAY_LEN(counted); i++)
-        informer_add_handler(manager_metadata_informer(c->manager, counted[i][0], counted[i][1]),
-                             on_counted, c);
+        manager_metadata_informer(c->manager, counted[i][0], counted[i][1]);
+    const char *api_version, *resource;
+    struct informer *informer;
+    for (size_t i = 0; (informer = manager_informer_at(c->manager, i, &api_version, &resource)); i++)
+        informer_add_handler(informer, on_counted, c);
 }
 
 static void free_resource_quotas(struct controller *c)
