@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/client/removal.h"
 #include "common/json/yaml.h"
 #include "common/program/component.h"
 #include "local-path-provisioner/placement.h"
@@ -68,10 +69,13 @@ static cJSON *describe_pod(const struct helper_job *job, struct error **err)
     return json_dup(pod);
 }
 
-static bool wait_for_success(struct kube_client *client, const char *path, struct error **err)
+/* *last is the caller's, and gets the pod as it was last read. */
+static bool wait_for_success(struct kube_client *client, const char *path, cJSON **last,
+                             struct error **err)
 {
     for (int64_t began = time_monotonic_ms();;) {
-        cleanup_json cJSON *pod = kube_get(client, path, err);
+        cJSON_Delete(*last);
+        const cJSON *pod = *last = kube_get(client, path, err);
         const char *phase = json_str_or(pod, "status.phase", "");
         int64_t waited = time_monotonic_ms() - began;
         if (!pod || same_text(phase, "Succeeded"))
@@ -103,7 +107,9 @@ bool helper_pod_run(struct kube_client *client, const struct helper_job *job, st
         return false;
     }
     error_free(failure);
-    bool ok = wait_for_success(client, path, err);
-    kube_delete(client, path, NULL, 0, NULL, NULL);
+    bool ok = wait_for_success(client, path, &created, err);
+    if (created) /* otherwise the next attempt finds it */
+        delete_observed(client, path, created,
+                        (struct deletion){.any_version = true, .force = true}, NULL);
     return ok;
 }

@@ -9,10 +9,14 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/client/recorder.h"
+#include "common/client/removal.h"
 #include "common/client/workqueue.h"
 #include "common/program/component.h"
 #include "local-path-provisioner/helper_pod.h"
 #include "local-path-provisioner/placement.h"
+
+/* Keeps a volume that is deleted before its claim until its directory is gone (KEP-2644). */
+#define FINALIZER "external-provisioner.volume.kubernetes.io/finalizer"
 
 enum { WORKERS = 4, FIRST_RETRY_MS = 250, LAST_RETRY_MS = 15000 };
 
@@ -118,16 +122,73 @@ static bool sync_claim(const struct provisioner *p, const char *key, struct erro
     return false;
 }
 
-static bool is_given_up(const cJSON *volume)
+static bool is_deleted_with_claim(const cJSON *volume)
 {
     return names_us(volume, VOLUME_PROVISIONED_BY) &&
-           same_text(json_str_or(volume, "status.phase", ""), "Released") &&
+           *json_str_or(volume, "spec.claimRef.uid", "") &&
            same_text(json_str_or(volume, "spec.persistentVolumeReclaimPolicy", ""), "Delete");
+}
+
+static bool is_given_up(const cJSON *volume)
+{
+    return is_deleted_with_claim(volume) &&
+           same_text(json_str_or(volume, "status.phase", ""), "Released");
+}
+
+static bool is_being_deleted(const cJSON *volume)
+{
+    return json_path(volume, "metadata.deletionTimestamp") != NULL;
+}
+
+static bool has_finalizer(const cJSON *volume)
+{
+    return json_has_str(json_path(volume, "metadata.finalizers"), FINALIZER);
+}
+
+/* The phase is still Released for a moment after a volume was given to another claim. */
+static bool is_unclaimed_now(const struct provisioner *p, const cJSON *volume, struct error **err)
+{
+    const cJSON *ref = json_path(volume, "spec.claimRef");
+    cleanup_free char *path =
+        kube_path_new("v1", "persistentvolumeclaims", json_str_or(ref, "namespace", ""),
+                      json_str_or(ref, "name", ""), NULL);
+    cleanup_json cJSON *claim = NULL;
+    if (!read_live(p->client, path, json_str(ref, "uid"), &claim, err))
+        return false;
+    const char *bound_to = json_str_or(claim, "spec.volumeName", "");
+    if (!claim || (*bound_to && !same_text(bound_to, json_str_or(volume, "metadata.name", ""))))
+        return true;
+    error_setf(err, "its claim %s exists", json_str_or(claim, "metadata.name", ""));
+    return false;
+}
+
+static bool contains_directory(const char *outer, const char *inner)
+{
+    const char *rest = outer && inner ? text_after(inner, outer) : NULL;
+    return rest && (!*rest || *rest == '/');
+}
+
+/* A pathPattern can give a new claim the directory of an earlier one. */
+static bool find_if_shared(const struct provisioner *p, const cJSON *volume, bool *is_shared,
+                           struct error **err)
+{
+    cleanup_json cJSON *list = kube_get(p->client, "/api/v1/persistentvolumes", err);
+    const cJSON *other;
+    *is_shared = false;
+    cJSON_ArrayForEach (other, json_get(list, "items"))
+        *is_shared |=
+            !is_given_up(other) && json_equal_at(other, volume, "spec.nodeAffinity") &&
+            contains_directory(placement_directory_of(volume), placement_directory_of(other));
+    return list != NULL;
 }
 
 static bool remove_directory(const struct provisioner *p, const cJSON *volume, struct error **err)
 {
-    bool is_pinned = json_path(volume, "spec.nodeAffinity") != NULL;
+    bool is_pinned = json_path(volume, "spec.nodeAffinity") != NULL, is_shared;
+    if (!is_unclaimed_now(p, volume, err) || !find_if_shared(p, volume, &is_shared, err))
+        return false;
+    if (is_shared)
+        return true;
     cleanup_json cJSON *nodes =
         is_pinned ? kube_get_metadata(p->client, "/api/v1/nodes", err) : NULL;
     if (is_pinned && !nodes)
@@ -139,30 +200,66 @@ static bool remove_directory(const struct provisioner *p, const cJSON *volume, s
         if (volume_fits_node(volume, json_path(node, "metadata.labels"), name))
             job.node_name = name;
     }
-    if (is_pinned && !job.node_name)
-        return true; /* the directory went with its node */
+    if (is_pinned && !job.node_name) {
+        if (!is_being_deleted(volume))
+            error_setf(err, "its node is missing; if that is gone for good, delete the volume");
+        return is_being_deleted(volume);
+    }
     cleanup_json cJSON *config_map = kube_get(p->client, p->config_map_path, err);
     job.config_map = config_map;
     return config_map && helper_pod_run(p->client, &job, err);
 }
 
+static bool add_finalizer(const struct provisioner *p, const char *path, const cJSON *volume,
+                          struct error **err)
+{
+    cleanup_json cJSON *patch = cJSON_CreateObject();
+    json_set_str(patch, "metadata.resourceVersion", json_str(volume, "metadata.resourceVersion"));
+    if (json_path(volume, "metadata.finalizers"))
+        json_set(patch, "metadata.finalizers", json_dup(json_path(volume, "metadata.finalizers")));
+    json_append_str(json_ensure_array(patch, "metadata.finalizers"), FINALIZER);
+    cleanup_json cJSON *patched = kube_merge_patch(p->client, path, patch, err);
+    return patched != NULL;
+}
+
+static bool remove_own_finalizer(const struct provisioner *p, const char *path, const cJSON *volume,
+                                 enum finalizer_write how, struct error **err)
+{
+    return !has_finalizer(volume) ||
+           remove_finalizer(p->client, path, volume, FINALIZER, how, NULL, err);
+}
+
+static bool delete_volume(const struct provisioner *p, const char *path, struct error **err)
+{
+    /* Somebody may just have changed the policy, to keep the data. */
+    cleanup_json cJSON *volume = NULL;
+    if (!read_live(p->client, path, NULL, &volume, err))
+        return false;
+    if (!is_given_up(volume) || (is_being_deleted(volume) && !has_finalizer(volume)))
+        return true;
+    if (!remove_directory(p, volume, err)) {
+        recorder_event(p->recorder, volume, "Warning", "VolumeFailedDelete", "%s",
+                       error_message(*err));
+        return false;
+    }
+    log_info("Deleting a volume", "volume", json_str(volume, "metadata.name"), "directory",
+             placement_directory_of(volume));
+    return delete_observed(p->client, path, volume, (struct deletion){0}, err) &&
+           remove_own_finalizer(p, path, volume, FINALIZER_OF_ANY_VERSION, err);
+}
+
 static bool sync_volume(const struct provisioner *p, const char *name, struct error **err)
 {
     cleanup_object struct kube_object *cached = informer_get(p->volumes, name);
-    if (!cached || !is_given_up(cached->json))
+    if (!cached || !names_us(cached->json, VOLUME_PROVISIONED_BY))
         return true;
-    /* Somebody may just have changed the policy, to keep the data. */
-    cleanup_json cJSON *volume = get_named(p, "v1", "persistentvolumes", name, err);
-    if (!volume || !is_given_up(volume) || json_path(volume, "metadata.deletionTimestamp"))
-        return volume || kube_error_is(*err, "NotFound");
+    const cJSON *volume = cached->json;
     cleanup_free char *path = kube_path_new("v1", "persistentvolumes", NULL, name, NULL);
-    if (remove_directory(p, volume, err) &&
-        kube_delete(p->client, path, json_str(volume, "metadata.uid"), -1, NULL, err)) {
-        log_info("Deleted a volume", "volume", name, "directory", placement_directory_of(volume));
-        return true;
-    }
-    recorder_event(p->recorder, volume, "Warning", "VolumeFailedDelete", "%s", error_message(*err));
-    return false;
+    if (is_given_up(volume))
+        return delete_volume(p, path, err);
+    if (!is_deleted_with_claim(volume))
+        return remove_own_finalizer(p, path, volume, FINALIZER_BY_PATCH, err);
+    return has_finalizer(volume) || is_being_deleted(volume) || add_finalizer(p, path, volume, err);
 }
 
 static void *work(void *argument)
