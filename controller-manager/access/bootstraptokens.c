@@ -151,9 +151,7 @@ static bool clean_tokens(struct controller *c, const char *key, struct error **e
         }
         cleanup_free char *path =
             kube_path_new("v1", "secrets", TOKEN_NAMESPACE, meta_name(secret), NULL);
-        cleanup_error struct error *e = NULL;
-        bool done = kube_delete(c->client, path, meta_uid(secret), -1, NULL, &e);
-        if (!write_settled(done || kube_error_is(e, "Conflict"), &e, "NotFound", err))
+        if (!delete_observed(c->client, path, secret, (struct deletion){0}, err))
             return false;
         log_info("Removed an expired bootstrap token", "secret", meta_name(secret));
     }

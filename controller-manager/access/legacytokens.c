@@ -114,12 +114,12 @@ static bool clean_unused_token(struct controller *c, const cJSON *secret, int64_
     if (invalid >= 0) {
         log_info("Removing an unused token of a service account", "namespace", meta_ns(secret),
                  "secret", meta_name(secret));
-        bool done = kube_delete(c->client, path, meta_uid(secret), -1, NULL, &e);
-        return write_settled(done || kube_error_is(e, "Conflict"), &e, "NotFound", err);
+        return delete_observed(c->client, path, secret, (struct deletion){0}, err);
     }
     char today[TIME_TEXT_MAX];
     cleanup_json cJSON *patch = cJSON_CreateObject();
     json_set_str(patch, "metadata.uid", meta_uid(secret));
+    json_set_str(patch, "metadata.resourceVersion", json_str(secret, "metadata.resourceVersion"));
     json_map_set_str(json_ensure_object(patch, "metadata.labels"), INVALID_SINCE,
                      date_text(time_now_seconds(), today));
     cleanup_json cJSON *answer = kube_merge_patch(c->client, path, patch, &e);

@@ -232,8 +232,7 @@ static bool clean(struct controller *c, const char *key, struct error **err)
             kube_path_new(API, "certificatesigningrequests", NULL, all.items[i]->name, NULL);
         cleanup_error struct error *e = NULL;
         log_info("Removing a CertificateSigningRequest", "request", all.items[i]->name);
-        if (!kube_delete(c->client, path, all.items[i]->uid, -1, NULL, &e) &&
-            !kube_error_is(e, "NotFound"))
+        if (!delete_observed(c->client, path, all.items[i]->json, (struct deletion){0}, &e))
             log_warn("Cannot remove a CertificateSigningRequest", "request", all.items[i]->name,
                      "err", error_message(e));
     }

@@ -21,11 +21,9 @@ static bool delete_when_old(struct controller *c, const char *key, struct error 
         workqueue_add_after(c->queue, key, seconds_left * 1000);
         return true;
     }
-    cleanup_error struct error *failure = NULL;
     cleanup_free char *path =
         kube_path_new(informer_api_version(c->state), REQUESTS, request->ns, request->name, NULL);
-    bool deleted = kube_delete(c->client, path, request->uid, -1, NULL, &failure);
-    return write_settled(deleted, &failure, "NotFound", err);
+    return delete_observed(c->client, path, request->json, (struct deletion){0}, err);
 }
 
 static void setup_request_cleaner(struct controller *c)

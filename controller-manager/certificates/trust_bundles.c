@@ -69,12 +69,9 @@ static bool sync_bundles(struct controller *c, const char *key, struct error **e
     cJSON_ArrayForEach (bundle, json_get(list, "items")) {
         if (bundle == existing)
             continue;
-        cleanup_error struct error *failure = NULL;
         cleanup_free char *path =
             kube_path_new(api, BUNDLES, NULL, json_str(bundle, "metadata.name"), NULL);
-        bool deleted =
-            kube_delete(c->client, path, json_str(bundle, "metadata.uid"), -1, NULL, &failure);
-        if (!write_settled(deleted, &failure, "NotFound", err))
+        if (!delete_observed(c->client, path, bundle, (struct deletion){0}, err))
             return false;
     }
     return true;

@@ -89,7 +89,7 @@ static cJSON *next_page(struct pass *p, const struct api_resource *r, int limit,
         *token = *next ? mem_strdup(next) : NULL;
         return cJSON_DetachItemFromObjectCaseSensitive(list, "items");
     }
-    if (e->code != 404 && e->code != 405) {
+    if (e->code != 405) { /* after a 404, the content may be served in another version */
         note_failure(p, e);
         e = NULL;
     }
@@ -108,13 +108,11 @@ static bool delete_each(struct pass *p, const struct api_resource *r)
             cleanup_free char *path =
                 kube_path_new(r->api_version, r->resource, p->ns, meta_name(item), NULL);
             struct error *e = NULL;
-            if (kube_delete(p->client, path, NULL, -1, "Background", &e))
+            const struct deletion how = {.any_version = true, .propagation = "Background"};
+            if (delete_observed(p->client, path, item, how, &e))
                 continue;
-            ok = ok && kube_error_is(e, "NotFound");
-            if (kube_error_is(e, "NotFound"))
-                error_free(e);
-            else
-                note_failure(p, e);
+            ok = false;
+            note_failure(p, e);
         }
     } while (token && ok);
     free(token);

@@ -113,6 +113,14 @@ static bool has_no_kubelet(void *nodes, const cJSON *pod, size_t count)
     return !*node_name || (node && out_of_service(node->json));
 }
 
+/* A pod that is deleted by force is replaced at once, so its node must really be off. */
+static bool is_out_of_service_now(struct controller *c, const char *node_name)
+{
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, node_name, NULL);
+    cleanup_json cJSON *node = NULL;
+    return read_live(c->client, path, NULL, &node, NULL) && node && out_of_service(node);
+}
+
 static void collect_deleting(struct controller *c)
 {
     struct pod_gc *s = c->state;
@@ -120,8 +128,9 @@ static void collect_deleting(struct controller *c)
     informer_by_group(s->pods, END_INDEX, "deleting", has_no_kubelet, s->nodes, &pods);
     for (size_t i = 0; i < pods.count && !manager_stopping(c->manager); i++) {
         const cJSON *pod = pods.items[i]->json;
-        bool scheduled = *json_str_or(pod, "spec.nodeName", "");
-        if (has_no_kubelet(s->nodes, pod, 1)) /* the node may have come back since */
+        const char *node_name = json_str_or(pod, "spec.nodeName", "");
+        bool scheduled = *node_name;
+        if (!scheduled || is_out_of_service_now(c, node_name))
             remove_pod(c, pods.items[i], scheduled ? "PodGC: node is out-of-service" : NULL);
     }
 }
@@ -145,10 +154,9 @@ static void collect_orphaned(struct controller *c, const char *node_name)
 {
     struct pod_gc *s = c->state;
     cleanup_free char *path = kube_path_new("v1", "nodes", NULL, node_name, NULL);
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *live = kube_get(c->client, path, &e);
+    cleanup_json cJSON *live = NULL;
     cleanup_objects struct kube_object_list pods = {0};
-    if (!live && kube_error_is(e, "NotFound"))
+    if (read_live(c->client, path, NULL, &live, NULL) && !live)
         informer_by_index(s->pods, "node", node_name, &pods);
     for (size_t i = 0; i < pods.count && !manager_stopping(c->manager); i++)
         remove_pod(c, pods.items[i], "PodGC: node no longer exists");

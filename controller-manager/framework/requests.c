@@ -172,3 +172,25 @@ bool delete_pod(struct kube_client *c, const cJSON *pod, bool force, struct erro
     cleanup_free char *path = object_path("v1", "pods", pod);
     return delete_observed(c, path, pod, (struct deletion){.any_version = true, .force = force}, err);
 }
+
+bool delete_controlled_pod(struct kube_client *c, const cJSON *pod, struct error **err)
+{
+    cleanup_free char *path = object_path("v1", "pods", pod);
+    cleanup_error struct error *e = NULL;
+    bool done = delete_observed(c, path, pod, (struct deletion){0}, &e);
+    cleanup_json cJSON *live = kube_error_is(e, "Conflict") ? get_or_list(c, path, NULL) : NULL;
+    if (live && json_equal(controller_ref(live), controller_ref(pod)) &&
+        json_equal(meta_labels(live), meta_labels(pod)))
+        return delete_pod(c, pod, false, err);
+    return write_settled(done, &e, NULL, err);
+}
+
+bool is_spec_current(struct kube_client *c, const char *api_version, const char *resource,
+                     const cJSON *object, struct error **err)
+{
+    cleanup_free char *path = object_path(api_version, resource, object);
+    cleanup_json cJSON *live = NULL;
+    return read_live(c, path, meta_uid(object), &live, err) && live &&
+           meta_generation(live) == meta_generation(object) &&
+           meta_deleting(live) == meta_deleting(object);
+}

@@ -36,5 +36,13 @@ bool patch_pod_condition(struct kube_client *c, const cJSON *pod, const char *ph
                          const char *message, struct error **err);
 /* delete_observed() of a pod in any version, since its kubelet changes it all the time. */
 bool delete_pod(struct kube_client *c, const cJSON *pod, bool force, struct error **err);
+/* Deletes a pod that its controller has chosen. If the pod has changed since, it must still have
+ * the same controller and labels; otherwise this fails with a Conflict. */
+bool delete_controlled_pod(struct kube_client *c, const cJSON *pod, struct error **err);
+/* Whether a live read shows the object with the spec that the cache has, and not newly deleted. A
+ * controller asks before it deletes something because of that spec. If the cache is behind, this
+ * is false without an error. */
+bool is_spec_current(struct kube_client *c, const char *api_version, const char *resource,
+                     const cJSON *object, struct error **err);
 /* Reads one object. Several of Kubernetes' default roles may list a resource but not get it. */
 cJSON *get_or_list(struct kube_client *c, const char *path, struct error **err);

@@ -91,6 +91,32 @@ static void find_evicting_rules(struct device_taints *s, const cJSON *claim,
     }
 }
 
+static bool are_all_current(struct controller *c, struct informer *informer, const char *resource,
+                            const struct kube_object_list *objects, struct error **err)
+{
+    for (size_t i = 0; i < objects->count; i++)
+        if (!is_spec_current(c->client, informer_api_version(informer), resource,
+                             objects->items[i]->json, err))
+            return false;
+    return true;
+}
+
+/* A taint may just have been removed from a slice, or its rule deleted. */
+static bool are_taints_current(struct controller *c, const cJSON *claim,
+                               const struct kube_object_list *rules, struct error **err)
+{
+    struct device_taints *s = c->state;
+    const cJSON *result;
+    cJSON_ArrayForEach (result, json_path(claim, CLAIM_RESULTS)) {
+        cleanup_free char *pool = pool_of_result(result);
+        cleanup_objects struct kube_object_list slices = {0};
+        informer_by_index(s->slices, "pool", pool, &slices);
+        if (!are_all_current(c, s->slices, "resourceslices", &slices, err))
+            return false;
+    }
+    return are_all_current(c, s->rules, RULES, rules, err);
+}
+
 static bool evict_user(struct controller *c, const char *ns, const cJSON *user, int64_t *evicted,
                        struct error **err)
 {
@@ -132,6 +158,8 @@ static bool sync_claim_eviction(struct controller *c, const char *key, struct er
     bool done = true;
     const cJSON *user;
     if (at <= now) {
+        if (!are_taints_current(c, claim->json, &rules, err))
+            return false;
         cJSON_ArrayForEach (user, json_path(claim->json, "status.reservedFor"))
             done &= evict_user(c, claim->ns, user, &evicted, done ? err : NULL);
     } else if (at < INT64_MAX / 2000) {

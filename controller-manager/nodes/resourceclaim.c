@@ -255,9 +255,7 @@ static bool still_uses(struct controller *c, const char *ns, const cJSON *user, 
     bool known = cached && !strcmp(cached->uid, uid); /* not one that had the name before */
     if (!known) {
         cleanup_free char *path = kube_path_new("v1", "pods", ns, name, NULL);
-        cleanup_error struct error *e = NULL;
-        asked = kube_get(c->client, path, &e);
-        if (!asked && !write_settled(false, &e, "NotFound", err))
+        if (!read_live(c->client, path, uid, &asked, err))
             return false;
     }
     const cJSON *pod = known ? cached->json : asked;
@@ -299,12 +297,10 @@ static bool delete_unneeded(struct controller *c, const struct kube_object *clai
         return true;
     cleanup_object struct kube_object *pod =
         informer_get_ns(s->pods, claim->ns, json_str_or(ref, "name", ""));
-    if (!pod || (is_owned_by(claim->json, pod->json) && !is_done(pod->json)))
+    if (!pod || !is_owned_by(claim->json, pod->json) || !is_done(pod->json))
         return true; /* who is gone is the garbage collector's */
     cleanup_free char *path = kube_path_new(API, CLAIMS, claim->ns, claim->name, NULL);
-    cleanup_error struct error *e = NULL;
-    bool done = kube_delete(c->client, path, claim->uid, -1, NULL, &e);
-    return write_settled(done, &e, "NotFound", err);
+    return delete_observed(c->client, path, claim->json, (struct deletion){0}, err);
 }
 
 static bool sync_claim(struct controller *c, const char *key, struct error **err)
@@ -326,12 +322,9 @@ static bool sync_claim(struct controller *c, const char *key, struct error **err
     }
     int before = cJSON_GetArraySize(all), after = cJSON_GetArraySize(users);
     bool going = meta_deleting(claim->json) && meta_has_finalizer(claim->json, CLAIM_FINALIZER);
-    if (after < before || (!after && going)) {
-        if (!free_claim(c, claim->json, users, err))
-            return false;
-    } else {
-        cJSON_Delete(users);
-    }
+    if (after < before || (!after && going))
+        return free_claim(c, claim->json, users, err); /* its change queues it again */
+    cJSON_Delete(users);
     return after || delete_unneeded(c, claim, err);
 }
 

@@ -69,9 +69,15 @@ static cJSON *taints_of(struct taint_eviction *s, const struct kube_object *node
     return taints;
 }
 
-static bool evict(struct controller *c, const struct kube_object *pod, struct error **err)
+static bool evict(struct controller *c, const struct kube_object *pod,
+                  const struct kube_object *node, struct error **err)
 {
     struct taint_eviction *s = c->state;
+    cleanup_free char *path = object_path("v1", "nodes", node->json);
+    cleanup_json cJSON *live = NULL;
+    if (!read_live(c->client, path, node->uid, &live, err) ||
+        !json_equal_at(live, node->json, "spec.taints"))
+        return false; /* the taint may just have been removed */
     log_info("Deleting a pod that does not tolerate its node's taints", "pod", pod->key);
     recorder_event(s->recorder, pod->json, "Normal", "TaintManagerEviction",
                    "Marking for deletion Pod %s", pod->key);
@@ -110,7 +116,7 @@ static bool sync_pod_eviction(struct controller *c, const char *key, struct erro
     }
     set_waiting(s, key, waiting);
     if (at <= now)
-        return evict(c, pod, err);
+        return evict(c, pod, node, err);
     workqueue_add_after(c->queue, key, (at - now) * 1000);
     return true;
 }

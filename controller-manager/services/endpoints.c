@@ -150,10 +150,13 @@ static bool delete_endpoints(struct controller *c, const char *key, struct error
     cleanup_object struct kube_object *cached = informer_get(s->endpoints, key);
     if (!cached)
         return true;
+    /* Endpoints that a user wrote for a new Service cannot be made again. */
+    cleanup_free char *service_path = kube_path_new("v1", "services", cached->ns, cached->name, NULL);
+    cleanup_json cJSON *service = NULL;
+    if (!read_live(c->client, service_path, NULL, &service, err))
+        return false;
     cleanup_free char *path = kube_path_new("v1", "endpoints", cached->ns, cached->name, NULL);
-    cleanup_error struct error *e = NULL;
-    bool gone = kube_delete(c->client, path, cached->uid, -1, NULL, &e);
-    return write_settled(gone || kube_error_is(e, "Conflict"), &e, "NotFound", err);
+    return service || delete_observed(c->client, path, cached->json, (struct deletion){0}, err);
 }
 
 /* Is the object full of ready addresses, with more left over, and none of them of a changed pod? */

@@ -43,23 +43,43 @@ static bool contains(const cJSON *service_cidr, const struct address *ip)
 }
 
 /* Would an address of a Service be without a range if this one went? */
-static bool is_needed(struct service_addresses *s, const struct kube_object *going)
+static bool is_needed(const struct kube_object_list *cidrs,
+                      const struct kube_object_list *addresses, const struct kube_object *going)
 {
-    cleanup_objects struct kube_object_list cidrs = {0}, addresses = {0};
-    informer_list(s->cidrs, &cidrs);
-    informer_list(s->addresses, &addresses);
-    for (size_t i = 0; i < addresses.count; i++) {
+    for (size_t i = 0; i < addresses->count; i++) {
         struct address ip;
-        if (!service_address_is_managed(addresses.items[i]->json) ||
-            !address_parse(addresses.items[i]->name, &ip) || !contains(going->json, &ip))
+        if (!service_address_is_managed(addresses->items[i]->json) ||
+            !address_parse(addresses->items[i]->name, &ip) || !contains(going->json, &ip))
             continue;
         bool elsewhere = false;
-        for (size_t k = 0; k < cidrs.count && !elsewhere; k++)
-            elsewhere = !meta_deleting(cidrs.items[k]->json) && contains(cidrs.items[k]->json, &ip);
+        for (size_t k = 0; k < cidrs->count && !elsewhere; k++)
+            elsewhere =
+                !meta_deleting(cidrs->items[k]->json) && contains(cidrs->items[k]->json, &ip);
         if (!elsewhere)
             return true;
     }
     return false;
+}
+
+static bool is_needed_by_cache(struct service_addresses *s, const struct kube_object *going)
+{
+    cleanup_objects struct kube_object_list cidrs = {0}, addresses = {0};
+    informer_list(s->cidrs, &cidrs);
+    informer_list(s->addresses, &addresses);
+    return is_needed(&cidrs, &addresses, going);
+}
+
+static bool list_live(struct controller *c, const char *resource, struct kube_object_list *out,
+                      struct error **err)
+{
+    cleanup_free char *path = kube_path_new(API, resource, NULL, NULL, NULL);
+    cleanup_json cJSON *list = kube_get(c->client, path, err);
+    const cJSON *item;
+    cJSON_ArrayForEach (item, json_get(list, "items")) {
+        cleanup_object struct kube_object *object = kube_object_new(json_dup(item));
+        object_list_add(out, object);
+    }
+    return list != NULL;
 }
 
 static bool set_ready(struct controller *c, const cJSON *cidr, const char *status,
@@ -88,7 +108,7 @@ static bool reconcile_cidr(struct controller *c, const char *key, struct error *
         return set_ready(c, cidr->json, "True", "", "Kubernetes Service CIDR is ready", err);
     if (!has)
         return true;
-    if (is_needed(s, cidr)) /* the end of an address, or another range, brings us back */
+    if (is_needed_by_cache(s, cidr)) /* the end of an address, or another range, brings us back */
         return set_ready(
             c, cidr->json, "False", "Terminating",
             "There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new "
@@ -100,7 +120,10 @@ static bool reconcile_cidr(struct controller *c, const char *key, struct error *
         workqueue_add_after(c->queue, key, left * 1000);
         return true;
     }
-    return set_finalizer(c->client, API, "servicecidrs", cidr->json, FINALIZER, false, err);
+    cleanup_objects struct kube_object_list cidrs = {0}, addresses = {0};
+    return list_live(c, "servicecidrs", &cidrs, err) &&
+           list_live(c, "ipaddresses", &addresses, err) && !is_needed(&cidrs, &addresses, cidr) &&
+           set_finalizer(c->client, API, "servicecidrs", cidr->json, FINALIZER, false, err);
 }
 
 /* What may let a range go, or hold it: looks at all that are to go. */
@@ -161,13 +184,13 @@ static bool ask_service(struct controller *c, const char *ns, const char *name, 
                         bool *has, struct error **err)
 {
     cleanup_free char *path = kube_path_new("v1", "services", ns, name, NULL);
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *service = kube_get(c->client, path, &e);
+    cleanup_json cJSON *service = NULL;
+    bool known = read_live(c->client, path, NULL, &service, err);
     struct search search = {.ip = ip};
     if (service)
         each_ip(service, compare_ip, &search);
     *has = search.found;
-    return write_settled(service != NULL, &e, "NotFound", err);
+    return known;
 }
 
 static bool make_address(struct controller *c, const struct kube_object *service, const char *ip,
@@ -218,8 +241,7 @@ static bool remove_orphan(struct controller *c, const struct kube_object *addres
     if (has)
         return true;
     log_info("Removing an IPAddress that no Service uses", "ip", address->name);
-    return write_settled(kube_delete(c->client, path, meta_uid(now), -1, NULL, &e), &e, "NotFound",
-                         err);
+    return delete_observed(c->client, path, now, (struct deletion){0}, err);
 }
 
 static bool reconcile_ip(struct controller *c, const char *ip, struct error **err)

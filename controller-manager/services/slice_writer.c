@@ -19,8 +19,7 @@ static bool written(struct slice_writer *w, cJSON *answer_taken, struct error *e
         w->mark += version_mark(meta_version(answer));
         return true;
     }
-    if (refused_by_namespace_end(e) ||
-        (strcmp(verb, "delete") == 0 && kube_error_is(e, "NotFound")))
+    if (refused_by_namespace_end(e))
         return true;
     error_move(err, e);
     e = NULL;
@@ -74,7 +73,7 @@ bool slice_delete(struct slice_writer *w, const cJSON *slice, struct error **err
     cleanup_free char *key = mem_printf("%s/%s", meta_ns(slice), meta_name(slice));
     struct error *e = NULL;
     w->mark -= version_mark(meta_version(slice));
-    if (kube_delete(w->client, path, meta_uid(slice), -1, NULL, &e)) {
+    if (delete_observed(w->client, path, slice, (struct deletion){0}, &e)) {
         expectations_deleted(w->expectations, w->key, key, meta_uid(slice));
         return true;
     }

@@ -450,10 +450,10 @@ static bool clean_up(struct sync *x, struct error **err)
             continue;
         cleanup_free char *path =
             kube_path_new("apps/v1", "replicasets", meta_ns(set), meta_name(set), NULL);
-        cleanup_error struct error *e = NULL;
-        if (!kube_delete(x->c->client, path, meta_uid(set), -1, "Background", &e) &&
-            !kube_error_is(e, "NotFound"))
-            return write_settled(false, &e, NULL, err);
+        const struct deletion how = {.propagation = "Background"};
+        if (!is_spec_current(x->c->client, "apps/v1", "deployments", x->d, err) ||
+            !delete_observed(x->c->client, path, set, how, err))
+            return false;
     }
     return true;
 }

@@ -250,9 +250,7 @@ bool history_truncate(const struct history *h, const struct revisions *r, int64_
     for (size_t i = 0; limit >= 0 && i < n && (int64_t)i < surplus; i++) {
         cleanup_free char *path =
             kube_path_new(API_VERSION, RESOURCE, meta_ns(idle[i]), meta_name(idle[i]), NULL);
-        cleanup_error struct error *e = NULL;
-        bool gone = kube_delete(h->controller->client, path, meta_uid(idle[i]), -1, NULL, &e);
-        if (!write_settled(gone, &e, "NotFound", err))
+        if (!delete_observed(h->controller->client, path, idle[i], (struct deletion){0}, err))
             return false;
     }
     return true;

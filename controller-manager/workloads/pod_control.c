@@ -31,14 +31,14 @@ bool pod_control_delete(const struct pod_control *p, const cJSON *pod, struct er
 {
     cleanup_free char *key = mem_printf("%s/%s", meta_ns(pod), meta_name(pod));
     cleanup_error struct error *e = NULL;
-    if (delete_pod(p->client, pod, false, &e)) {
+    if (delete_controlled_pod(p->client, pod, &e)) {
         expectations_deleted(p->expectations, p->owner->key, key, meta_uid(pod));
         recorder_event(p->recorder, p->owner->json, "Normal", "SuccessfulDelete", "Deleted pod: %s",
                        meta_name(pod));
         return true;
     }
     if (kube_error_is(e, "Conflict"))
-        return true; /* another pod has the name by now: ours is gone */
+        return true; /* it was replaced or given up, and its event is on the way */
     recorder_event(p->recorder, p->owner->json, "Warning", "FailedDelete", "Error deleting: %s",
                    error_message(e));
     return write_settled(false, &e, NULL, err);

@@ -167,8 +167,8 @@ static bool manage_replicas(struct controller *c, const struct kube_object *set,
     struct scale_down x = {.pods = &control, .victims = victims};
     struct error *e = NULL;
     log_debug(2, "Too many replicas", "set", set->key, "deleting", log_int((long long)victims->count));
-    run_parallel((int)victims->count, delete_one, &x, &e);
-    if (!e)
+    if (is_spec_current(c->client, r->kind->api_version, r->kind->resource, set->json, &e) &&
+        run_parallel((int)victims->count, delete_one, &x, &e) == (int)victims->count)
         return true;
     large_sets_forget(r->large, set->uid); /* the pods that stayed are still the first to go */
     error_move(err, e);

@@ -68,10 +68,29 @@ static bool create_one(void *ctx, int i, struct error **err)
     return pod_control_create(&x->control, pod, err);
 }
 
+/* If the cache shows the pod's node as unfit or missing, the API server must agree. */
+static bool is_node_confirmed(const struct look *x, const cJSON *pod, struct error **err)
+{
+    const char *name = daemon_pod_node(pod);
+    const struct daemon_node *node = x->nodes.nodes;
+    while (strcmp(node->name, name) != 0)
+        node++;
+    if (node->should_run)
+        return true;
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, name, NULL);
+    cleanup_json cJSON *live = NULL;
+    if (!read_live(manager_config(x->c->manager)->client, path, NULL, &live, err))
+        return false;
+    struct daemon_fit fit = live ? daemon_fit(x->nodes.spec, live) : (struct daemon_fit){0};
+    return !fit.should_run && fit.may_stay == node->may_stay;
+}
+
 static bool delete_one(void *ctx, int i, struct error **err)
 {
     const struct look *x = ctx;
     const cJSON *pod = x->changes->remove[i];
+    if (!is_node_confirmed(x, pod, err))
+        return false;
     if (strcmp(pod_phase(pod), "Succeeded") == 0)
         recorder_event(x->control.recorder, x->set->json, "Normal", "SucceededDaemonPod",
                        "Found succeeded daemon pod %s/%s on node %s, will try to delete it",
@@ -93,7 +112,9 @@ static bool apply_changes(struct look *x, const struct daemon_changes *changes, 
         error_free(e);
         e = NULL;
     }
-    run_parallel(no_more_than_burst(changes->remove_count), delete_one, x, e ? NULL : &e);
+    if (changes->remove_count &&
+        is_spec_current(x->c->client, "apps/v1", "daemonsets", x->set->json, e ? NULL : &e))
+        run_parallel(no_more_than_burst(changes->remove_count), delete_one, x, e ? NULL : &e);
     return write_settled(!e, &e, NULL, err);
 }
 

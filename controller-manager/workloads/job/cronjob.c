@@ -145,13 +145,18 @@ static void drop_active(struct look *x, const char *uid)
         json_remove(x->status, "active");
 }
 
-static bool delete_job(struct look *x, const char *name, const char *uid)
+/* A running Job changes all the time, so any version of it is replaced. */
+static bool delete_job(struct look *x, const cJSON *job, bool is_running)
 {
+    const char *name = meta_name(job), *uid = meta_uid(job);
     cleanup_free char *path = kube_path_new("batch/v1", "jobs", x->cronjob->ns, name, NULL);
     cleanup_error struct error *e = NULL;
-    if (!kube_delete(x->c->client, path, uid, -1, "Background", &e) &&
-        !kube_error_is(e, "NotFound") && !kube_error_is(e, "Conflict")) {
-        tell(x, "Warning", "FailedDelete", "Deleted job: %s", error_message(e));
+    const struct deletion how = {.any_version = is_running, .propagation = "Background"};
+    bool gone = is_spec_current(x->c->client, "batch/v1", "cronjobs", x->cronjob->json, &e) &&
+                delete_observed(x->c->client, path, job, how, &e);
+    if (!gone && !(is_running && kube_error_is(e, "Conflict"))) {
+        if (e && !kube_error_is(e, "Conflict"))
+            tell(x, "Warning", "FailedDelete", "Deleted job: %s", error_message(e));
         return false;
     }
     cleanup_free char *key = mem_printf("%s/%s", x->cronjob->ns, name);
@@ -177,6 +182,7 @@ static int by_start(const void *a, const void *b, void *now)
 /* Of the jobs that ended in this way, the oldest go beyond the limit. */
 static void keep_history(struct look *x, const char *condition, const char *limit)
 {
+    enum { RETRY_MS = 5000 };
     const cJSON *most = json_get(x->spec, limit);
     cleanup_free const cJSON **over = mem_alloc((x->jobs.count + 1) * sizeof(*over));
     size_t count = 0;
@@ -188,7 +194,8 @@ static void keep_history(struct look *x, const char *condition, const char *limi
         return;
     array_sort_r(over, count, sizeof(*over), by_start, &x->now);
     for (size_t i = 0; i < count - (size_t)json_number_int(most); i++)
-        delete_job(x, meta_name(over[i]), meta_uid(over[i]));
+        if (!delete_job(x, over[i], false))
+            workqueue_add_after(x->c->queue, x->cronjob->key, RETRY_MS);
 }
 
 static void add_active(struct look *x, const cJSON *job, int64_t start)
@@ -249,10 +256,10 @@ static bool is_missing(const struct look *x, const cJSON *ref, bool *missing, st
             return true;
     cleanup_free char *path =
         kube_path_new("batch/v1", "jobs", x->cronjob->ns, json_str_or(ref, "name", ""), NULL);
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *live = kube_get(x->c->client, path, &e);
-    *missing = live ? strcmp(meta_uid(live), uid) != 0 : kube_error_is(e, "NotFound");
-    return write_settled(live != NULL, &e, "NotFound", err);
+    cleanup_json cJSON *live = NULL;
+    bool known = read_live(x->c->client, path, uid, &live, err);
+    *missing = known && !live;
+    return known;
 }
 
 /* Brings status.active up to date. */
@@ -331,10 +338,10 @@ static cJSON *create_job(struct look *x, const char *name, int64_t start, struct
 static bool replace_active(struct look *x, struct error **err)
 {
     for (const cJSON *ref; (ref = json_path(x->status, "active")) && (ref = ref->child);) {
-        cleanup_free char *name = mem_strdup(json_str_or(ref, "name", "")),
-                          *uid = mem_strdup(json_str_or(ref, "uid", ""));
-        if (!delete_job(x, name, uid)) {
-            error_setf(err, "could not replace job %s/%s", x->cronjob->ns, name);
+        cleanup_json cJSON *job = cJSON_CreateObject();
+        json_set(job, "metadata", json_dup(ref));
+        if (!delete_job(x, job, true)) {
+            error_setf(err, "could not replace job %s/%s", x->cronjob->ns, meta_name(job));
             return false;
         }
     }

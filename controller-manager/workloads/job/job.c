@@ -293,6 +293,8 @@ static bool adjust_pods(struct look *x, struct failures f, struct error **err)
     }
     count = count < BURST ? count : BURST;
     struct pod_list l = {.x = x, .pods = surplus};
+    if (!is_spec_current(x->c->client, "batch/v1", "jobs", x->job->json, err))
+        return false;
     log_debug(2, "Too many pods", "job", x->job->key, "deleting", log_int((long long)count));
     struct error *e = NULL;
     int gone = run_parallel((int)count, dismiss_one, &l, &e);

@@ -68,9 +68,18 @@ static bool sync_orphan_pod(struct controller *c, const char *key, struct error 
     cleanup_object struct kube_object *pod = informer_get(s->pods, key);
     if (!pod || !is_orphan(s, pod->json))
         return true;
+    const cJSON *ref = controller_ref(pod->json);
+    cleanup_object struct kube_object *cached = known_controller(s->jobs, "Job", pod->json);
+    if (ref && !cached) { /* the Job may be newer than the cache */
+        cleanup_free char *job_path =
+            kube_path_new("batch/v1", "jobs", pod->ns, json_str_or(ref, "name", ""), NULL);
+        cleanup_json cJSON *job = NULL;
+        if (!read_live(c->client, job_path, json_str(ref, "uid"), &job, err) || job)
+            return false;
+    }
     cleanup_free char *path = object_path("v1", "pods", pod->json);
-    return remove_finalizer(c->client, path, pod->json, JOB_TRACKING, FINALIZER_OF_ANY_VERSION,
-                            NULL, err);
+    return remove_finalizer(c->client, path, pod->json, JOB_TRACKING,
+                            ref ? FINALIZER_OF_ANY_VERSION : FINALIZER_BY_PATCH, NULL, err);
 }
 
 static void setup_orphan_pods(struct controller *c)

@@ -37,13 +37,14 @@ static bool delete_job_if_expired(struct controller *c, const char *key, struct 
         return true;
     /* The time may have been prolonged a moment ago: what counts is the Job as it is. */
     cleanup_free char *path = kube_path_new("batch/v1", "jobs", job->ns, job->name, NULL);
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *live = kube_get(c->client, path, &e);
-    if (live && time_left(live) != 0)
+    cleanup_json cJSON *live = NULL;
+    if (!read_live(c->client, path, job->uid, &live, err))
+        return false;
+    if (!live || time_left(live) != 0)
         return true; /* its event is on the way */
     log_debug(2, "Deleting a finished job", "job", key);
-    bool gone = live && kube_delete(c->client, path, meta_uid(live), -1, "Foreground", &e);
-    return write_settled(gone, &e, "NotFound", err);
+    return delete_observed(c->client, path, live, (struct deletion){.propagation = "Foreground"},
+                           err);
 }
 
 static void setup_finished_jobs(struct controller *c)

@@ -96,11 +96,19 @@ static bool create_missing_claims(const struct stateful_control *c, int64_t ordi
     return true;
 }
 
+static bool is_set_current(const struct stateful_control *c, struct error **err)
+{
+    return is_spec_current(c->client, "apps/v1", "statefulsets", c->set->json, err);
+}
+
+/* An owner reference can have the claim deleted, so the policy and the size must be current. */
 static bool own_claim(const struct stateful_control *c, const struct kube_object *claim,
                       cJSON *owners_taken, struct error **err)
 {
     cleanup_json cJSON *changed = json_dup(claim->json);
     json_set(changed, "metadata.ownerReferences", owners_taken);
+    if (!is_set_current(c, err))
+        return false;
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = update_object(c->client, "v1", CLAIMS, changed, &e);
     if (answer)
@@ -185,21 +193,15 @@ static void record_deletion(const struct stateful_control *c, const cJSON *pod,
     record_pod_event(c, "delete", "Delete", meta_name(pod), e);
 }
 
-bool stateful_delete_pod(const struct stateful_control *c, const cJSON *pod, struct error **err)
+bool stateful_delete_pod(const struct stateful_control *c, const cJSON *pod, bool only_unchanged,
+                         struct error **err)
 {
+    if (!is_set_current(c, err))
+        return false;
     cleanup_error struct error *e = NULL;
-    bool gone = delete_pod(c->client, pod, false, &e) ||
-                kube_error_is(e, "Conflict"); /* another has its name already */
-    record_deletion(c, pod, gone ? NULL : e);
-    return write_settled(gone, &e, NULL, err);
-}
-
-bool stateful_delete_unchanged_pod(const struct stateful_control *c, const cJSON *pod,
-                                   struct error **err)
-{
-    cleanup_error struct error *e = NULL;
-    cleanup_free char *path = kube_path_new("v1", "pods", c->set->ns, meta_name(pod), NULL);
-    bool gone = delete_observed(c->client, path, pod, (struct deletion){0}, &e);
+    cleanup_free char *path = object_path("v1", "pods", pod);
+    bool gone = only_unchanged ? delete_observed(c->client, path, pod, (struct deletion){0}, &e)
+                               : delete_controlled_pod(c->client, pod, &e);
     if (!kube_error_is(e, "Conflict"))
         record_deletion(c, pod, e);
     return write_settled(gone, &e, NULL, err);

@@ -16,11 +16,11 @@ struct stateful_control {
 /* Claims come first, then their pod. revision: the ControllerRevision whose template it gets. */
 bool stateful_create_pod(const struct stateful_control *c, int64_t ordinal, const cJSON *revision,
                          struct error **err);
-bool stateful_delete_pod(const struct stateful_control *c, const cJSON *pod, struct error **err);
-/* For a pod that is replaced out of turn because the cache shows it as down. It may have become
- * ready since, so this fails with a Conflict if it has changed. */
-bool stateful_delete_unchanged_pod(const struct stateful_control *c, const cJSON *pod,
-                                   struct error **err);
+/* only_unchanged: for a pod that is replaced out of turn because the cache shows it as down. It may
+ * have become ready since, so this then fails with a Conflict if it has changed. Fails without an
+ * error if the set has changed. */
+bool stateful_delete_pod(const struct stateful_control *c, const cJSON *pod, bool only_unchanged,
+                         struct error **err);
 /* Has a pod all that it needs by its ordinal: labels, volumes, owners of its claims and, while it
  * waits for them, claims? */
 bool stateful_pod_settled(const struct stateful_control *c, const cJSON *pod, int64_t ordinal);

@@ -157,10 +157,9 @@ static bool apply_pod_action(struct look *x, struct member *m, enum action actio
     case ACTION_SETTLE:
         return stateful_settle_pod(&x->control, m->pod, m->ordinal, err);
     case ACTION_DELETE:
-        m->ending = stateful_delete_pod(&x->control, m->pod, err);
-        return m->ending;
     case ACTION_DELETE_UNCHANGED:
-        m->ending = stateful_delete_unchanged_pod(&x->control, m->pod, err);
+        m->ending =
+            stateful_delete_pod(&x->control, m->pod, action == ACTION_DELETE_UNCHANGED, err);
         return m->ending;
     case ACTION_NONE:
         break;
