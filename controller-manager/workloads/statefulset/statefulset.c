@@ -69,11 +69,19 @@ static bool available(const struct member *m)
     return !m->ending && m->ready && m->available_in == 0;
 }
 
-/* The revision that a new pod of this ordinal gets: below the partition the old one. */
+/* The revision that a pod of this ordinal is to have: below the partition the old one. */
 static const cJSON *revision_for(const struct look *x, int64_t ordinal)
 {
     int64_t old = json_int(x->set, "spec.updateStrategy.rollingUpdate.partition", 0);
     return x->rolling && ordinal < x->start + old ? x->current : x->update;
+}
+
+/* Without rollingUpdate, the ordinals that a rollout has not reached keep the old revision. */
+static const cJSON *revision_of_new_pod(const struct look *x, int64_t ordinal)
+{
+    bool is_ahead = x->rolling && !json_path(x->set, "spec.updateStrategy.rollingUpdate") &&
+                    ordinal < x->start + json_int(x->set, "status.currentReplicas", 0);
+    return is_ahead ? x->current : revision_for(x, ordinal);
 }
 
 static bool has_revision(const struct member *m, const cJSON *revision)
@@ -111,16 +119,26 @@ static bool update_is_failing(const struct look *x)
     return false;
 }
 
-/* Does a pod hold up the others with a template that was given up, and without a prospect? It never
- * was ready, a container cannot start, or its template is neither the one before nor the one
- * wanted. A pod that merely lost its readiness is waited for, and so is one of the last good
- * template while the new one does not work either. */
+static bool revision_works(const struct look *x, const char *revision)
+{
+    for (const struct member *m = x->replicas; m < x->replicas + x->replica_count; m++)
+        if (m->pod && m->ready && strcmp(m->revision, revision) == 0)
+            return true;
+    return false;
+}
+
+/* Does a pod hold up the others with a template that was given up, and without a prospect? A
+ * container cannot start; or no pod is ready with that template, and this one never was or the
+ * template is neither the one before nor the one wanted. A pod that merely lost its readiness is
+ * waited for, and so is one of the last good template while the new one does not work either. */
 static bool hopeless(const struct look *x, const struct member *m)
 {
-    return x->ordered && x->rolling && !m->ready && !has_revision(m, revision_for(x, m->ordinal)) &&
-           (was_never_ready(m->pod) || has_stuck_container(m->pod) ||
-            !(has_revision(m, x->current) || has_revision(m, x->update))) &&
-           !(has_revision(m, x->current) && update_is_failing(x));
+    if (!x->ordered || !x->rolling || m->ready || has_revision(m, revision_for(x, m->ordinal)) ||
+        (has_revision(m, x->current) && update_is_failing(x)))
+        return false;
+    bool is_superseded = !has_revision(m, x->current) && !has_revision(m, x->update);
+    return has_stuck_container(m->pod) ||
+           ((was_never_ready(m->pod) || is_superseded) && !revision_works(x, m->revision));
 }
 
 /* --- what is to be done with one pod --- */
@@ -153,7 +171,8 @@ static bool apply_pod_action(struct look *x, struct member *m, enum action actio
 {
     switch (action) {
     case ACTION_CREATE:
-        return stateful_create_pod(&x->control, m->ordinal, revision_for(x, m->ordinal), err);
+        return stateful_create_pod(&x->control, m->ordinal, revision_of_new_pod(x, m->ordinal),
+                                   err);
     case ACTION_SETTLE:
         return stateful_settle_pod(&x->control, m->pod, m->ordinal, err);
     case ACTION_DELETE:
