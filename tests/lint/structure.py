@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""tests/lint/structure.py floors|circles|unused|headers|libraft|replaced: prints what is wrong with how the product's sources hang together.
+"""tests/lint/structure.py floors|circles|unused|headers|libraft|replaced|removals: prints what is wrong with how the product's sources hang together.
 
 floors    includes and calls that go upwards in floors.txt
 circles   files that include each other; a source, its header and its _internal.h do not count
@@ -7,6 +7,7 @@ unused    exported functions that nothing names, not even a test
 headers   long sources that do not begin with what they are for
 libraft   uses of libraft outside etcd-lite/raft/, and uses of that directory that bypass consensus.h
 replaced  functions that a program exports, and that so take the place of a shared library's
+removals  controllers and provisioners that bypass common/client/removal.h, or that use it and are not listed in the README
 Calls are read from the objects in build/obj."""
 import collections
 import collections.abc
@@ -21,6 +22,15 @@ os.chdir(Path(__file__).resolve().parents[2])
 # What kinds name of higher floors; the file says why.
 HANDLERS = Path("apiserver/kinds/handlers.h")
 LONG_SOURCE = 150
+# How often a file may delete, or write finalizers, by itself.
+OWN_REMOVALS = {
+    "controller-manager/cleanup/namespace.c": 2,  # deletes whole collections, and writes spec.finalizers
+    "controller-manager/framework/claim.c": 1,  # together with the owner references, on the known version
+    "controller-manager/framework/requests.c": 1,  # these add a finalizer
+    "controller-manager/workloads/job/job.c": 1,
+    "controller-manager/workloads/job/job_pods.c": 1,
+    "local-path-provisioner/provisioner.c": 2,
+}
 
 texts = {str(path): path.read_text() for top in Path().glob("[a-z]*/") if top.name != "build"
          for pattern in ("*.[ch]", "*.schema") for path in sorted(top.rglob(pattern))}
@@ -135,8 +145,22 @@ def check_replaced() -> collections.abc.Iterator[str]:
             yield f"{main.parent} replaces {symbol} for all its libraries; use the linker's --wrap"
 
 
+def check_removals() -> collections.abc.Iterator[str]:
+    bypasses = r'\bkube_delete\(|"DELETE"|deleteFromPrimitiveList|json_(?:set|remove|ensure_array)\(\w+, "(?:metadata|spec)\.finalizers"'
+    uses = (r"\b(?:delete_observed|remove_finalizer|set_finalizer|delete_pod|delete_controlled_pod|pod_control_delete"
+            r"|slice_delete|local_volume_delete)\(")
+    listed = Path("controller-manager/README.md").read_text().partition("## What cannot be undone")[2]
+    for name in product:
+        if name.startswith(("controller-manager/", "local-path-provisioner/")) and name.endswith(".c"):
+            found = re.findall(bypasses, texts[name])
+            if len(found) > OWN_REMOVALS.get(name, 0):
+                yield f"{name} has {', '.join(found)}; use common/client/removal.h"
+            if re.search(uses, texts[name]) and not re.search(f"[`/]{Path(name).name}`", listed):
+                yield f"{name} deletes something, but controller-manager/README.md does not give its evidence"
+
+
 checks = {"floors": check_floors, "circles": check_circles, "unused": check_unused, "headers": check_headers,
-          "libraft": check_libraft, "replaced": check_replaced}
+          "libraft": check_libraft, "replaced": check_replaced, "removals": check_removals}
 if len(sys.argv) != 2 or sys.argv[1] not in checks:
     print(__doc__)
     sys.exit(0 if sys.argv[1:] == ["--help"] else 2)
