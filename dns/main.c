@@ -6,6 +6,7 @@
 #include <time.h>
 #include "common/component/component_main.h"
 #include "common/component/component_server.h"
+#include "common/json/json_trimmed.h"
 #include "common/program/component.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -226,6 +227,7 @@ static bool serve_dns(struct error **err)
 int main(int argc, char **argv)
 {
     mem_tune(MEM_CALM);
+    json_check_trimmed(NULL); /* a pod cannot tell that it is under test; this only logs */
     component_init_signals();
     address = mem_strdup("::");
     domain = mem_strdup("cluster.local");

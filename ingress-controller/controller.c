@@ -44,12 +44,7 @@ static void on_change(void *userdata, enum informer_event event, const struct ku
 
 static void strip_secret(cJSON *o)
 {
-    cJSON *data = json_get(o, "data");
-    for (cJSON *d = data ? data->child : NULL, *next; d; d = next) {
-        next = d->next;
-        if (strcmp(d->string, "tls.crt") && strcmp(d->string, "tls.key"))
-            cJSON_Delete(cJSON_DetachItemViaPointer(data, d));
-    }
+    json_trim_to(json_get(o, "data"), "tls.crt,tls.key");
 }
 
 static void on_slice(void *userdata, enum informer_event event, const struct kube_object *old,

@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_trimmed.h"
 #include "common/api/conditions.h"
 #include "common/client/offline.h"
 #include "common/json/json.h"
@@ -60,6 +61,7 @@ static void strip_definition(cJSON *o)
 {
     cJSON *v;
     json_remove(o, "metadata.annotations");
+    json_mark_trimmed(json_get(o, "metadata"), false, "annotations,managedFields");
     cJSON_ArrayForEach(v, json_path(o, "spec.versions"))
     {
         /* Older releases lack status.supportedFeatures, or have a list of strings there. */
@@ -68,6 +70,7 @@ static void strip_definition(cJSON *o)
             json_set_bool(v, FEATURE_LIST, true);
         json_remove(v, "schema");
         json_remove(v, "additionalPrinterColumns");
+        json_mark_trimmed(v, false, "schema,additionalPrinterColumns");
     }
 }
 

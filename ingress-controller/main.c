@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "common/component/component_main.h"
 #include "common/component/component_server.h"
+#include "common/json/json_trimmed.h"
 #include "common/program/component.h"
 #include "common/client/leader_election.h"
 #include "common/ingress/classes.h"
@@ -139,6 +140,7 @@ static bool run_controller(struct error **err)
 int main(int argc, char **argv)
 {
     mem_tune(MEM_CALM);
+    json_check_trimmed(NULL); /* a pod cannot tell that it is under test; this only logs */
     component_init_signals();
     controller_class = mem_strdup(DEFAULT_CONTROLLER_CLASS);
     ingress_class = mem_strdup(DEFAULT_INGRESS_CLASS);

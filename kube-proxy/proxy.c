@@ -584,9 +584,9 @@ static void *sync_thread(void *arg)
 
 static void strip_node(cJSON *node)
 {
-    json_keep_only(json_path(node, "metadata.labels"), (const char *[]){ZONE_LABEL, CONTROL_PLANE_LABEL, NULL});
-    json_keep_only(json_path(node, "metadata.annotations"),
-                   (const char *[]){WIREGUARD_KEY_ANNOTATION, BEHIND_NAT_ANNOTATION, PUBLIC_ADDRESS_ANNOTATION, NULL});
+    json_trim_to(json_path(node, "metadata.labels"), ZONE_LABEL "," CONTROL_PLANE_LABEL);
+    json_trim_to(json_path(node, "metadata.annotations"),
+                 WIREGUARD_KEY_ANNOTATION "," BEHIND_NAT_ANNOTATION "," PUBLIC_ADDRESS_ANNOTATION);
 }
 
 /* Every node holds these objects for the whole cluster, so it keeps only what it reads. */

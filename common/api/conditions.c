@@ -1,5 +1,6 @@
 #include "common/api/conditions.h"
 #include "common/json/json.h"
+#include "common/json/json_trimmed.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 
@@ -13,6 +14,8 @@ cJSON *condition_find(const cJSON *conditions, const char *type)
     cJSON *c = conditions ? conditions->child : NULL;
     while (c && !member_is(c, "type", type))
         c = c->next;
+    if (!c && json_is_trimmed(conditions)) /* marked with the types that are kept */
+        json_check_name(conditions, type, strlen(type));
     return c;
 }
 

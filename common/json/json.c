@@ -6,6 +6,7 @@
 #include "common/base/sort.h"
 #include "common/base/text.h"
 #include "common/json/json_arena.h"
+#include "common/json/json_trimmed.h"
 #include <endian.h>
 #include <inttypes.h>
 #include <math.h>
@@ -13,7 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-cJSON *json_get(const cJSON *o, const char *key)
+/* For changes, which do not depend on what a trimmed tree has lost. */
+static inline cJSON *find_member(const cJSON *o, const char *key)
 {
     if (!o || !(o->type & cJSON_Object))
         return NULL;
@@ -21,6 +23,14 @@ cJSON *json_get(const cJSON *o, const char *key)
         if (c->string && same_text(c->string, key))
             return c;
     return NULL;
+}
+
+cJSON *json_get(const cJSON *o, const char *key)
+{
+    cJSON *member = find_member(o, key);
+    if (!member && json_is_trimmed(o))
+        json_check_name(o, key, strlen(key));
+    return member;
 }
 
 static cJSON *get_n(const cJSON *o, const char *key, size_t n)
@@ -38,7 +48,10 @@ cJSON *json_path(const cJSON *o, const char *dotted)
     const cJSON *at = o;
     while (at) {
         const char *dot = strchrnul(dotted, '.');
-        at = get_n(at, dotted, (size_t)(dot - dotted));
+        const cJSON *parent = at;
+        at = get_n(parent, dotted, (size_t)(dot - dotted));
+        if (!at && json_is_trimmed(parent))
+            json_check_name(parent, dotted, (size_t)(dot - dotted));
         if (!*dot)
             return (cJSON *)at;
         dotted = dot + 1;
@@ -76,7 +89,7 @@ const char *json_map_str(const cJSON *map, const char *key)
 
 void json_map_set(cJSON *map, const char *key, cJSON *item)
 {
-    cJSON *old = json_get(map, key);
+    cJSON *old = find_member(map, key);
     if (old) {
         json_set_key(item, key);
         cJSON_ReplaceItemViaPointer(map, old, item);
@@ -90,7 +103,7 @@ void json_map_set_str(cJSON *map, const char *key, const char *value)
     if (value)
         json_map_set(map, key, cJSON_CreateString(value));
     else
-        cJSON_Delete(cJSON_DetachItemViaPointer(map, json_get(map, key)));
+        cJSON_Delete(cJSON_DetachItemViaPointer(map, find_member(map, key)));
 }
 
 /* The object that holds the last part of a dotted path; *last is that part. */
@@ -144,7 +157,7 @@ void json_remove(cJSON *o, const char *dotted)
 {
     const char *last;
     cJSON *parent = parent_of(o, dotted, &last, false);
-    cJSON *item = parent ? json_get(parent, last) : NULL;
+    cJSON *item = find_member(parent, last);
     if (item)
         cJSON_Delete(cJSON_DetachItemViaPointer(parent, item));
 }
@@ -190,6 +203,16 @@ void json_keep_only(cJSON *o, const char *const *names)
         if (!keep)
             cJSON_Delete(cJSON_DetachItemViaPointer(o, m));
     }
+}
+
+void json_trim_to(cJSON *o, const char *names)
+{
+    for (cJSON *m = cJSON_IsObject(o) ? o->child : NULL, *next; m; m = next) {
+        next = m->next;
+        if (!one_of(m->string, names))
+            cJSON_Delete(cJSON_DetachItemViaPointer(o, m));
+    }
+    json_mark_trimmed(o, true, names);
 }
 
 /* --- numbers --- */

@@ -55,6 +55,9 @@ void json_omit_empty(cJSON *o);
 /* Drops the members of an object that are not named; names ends with NULL. Others than objects
  * stay. */
 void json_keep_only(cJSON *o, const char *const *names);
+/* The same for a cached object, with names joined by commas: reads of the others are then found
+ * (json_trimmed.h). */
+void json_trim_to(cJSON *o, const char *names);
 /* --- numbers ---
  * A number of a tree is a double; digits that it cannot hold (64-bit integers, long fractions)
  * stand beside it, in valuestring. Whoever makes a number of an integer, or an integer of a number,

@@ -1,6 +1,8 @@
 #include "common/json/json_fields.h"
 #include <string.h>
+#include "common/base/buf.h"
 #include "common/base/mem.h"
+#include "common/json/json_trimmed.h"
 
 const struct json_fields *json_fields_find(const struct json_fields *fields, const char *name,
                                            size_t len)
@@ -34,6 +36,18 @@ static void decide(struct json_fields *fields, bool keep)
             decide(&fields->children[i], keep);
 }
 
+static void choose_marks(struct json_fields *fields)
+{
+    cleanup_buf struct buf exceptions = {0};
+    for (size_t i = 0; json_checks_trimmed && i < fields->child_count; i++) {
+        struct json_fields *child = &fields->children[i];
+        choose_marks(child);
+        if ((child->keep || child->child_count) != fields->keep)
+            buf_printf(&exceptions, "%s%s", exceptions.len ? "," : "", child->name);
+    }
+    fields->mark = exceptions.len ? json_trimmed_mark(!fields->keep, buf_str(&exceptions)) : 0;
+}
+
 void json_fields_add(struct json_fields *fields, const char *paths)
 {
     while (*(paths += strspn(paths, " "))) {
@@ -50,6 +64,7 @@ void json_fields_add(struct json_fields *fields, const char *paths)
         at->as_text = as_text;
         decide(at, keep);
     }
+    choose_marks(fields);
 }
 
 void json_fields_add_below(struct json_fields *fields, const char *name,
@@ -61,6 +76,7 @@ void json_fields_add_below(struct json_fields *fields, const char *name,
     child->as_text = below->as_text;
     for (size_t i = 0; i < below->child_count; i++)
         json_fields_add_below(child, below->children[i].name, &below->children[i]);
+    choose_marks(fields);
 }
 
 void json_fields_clear(struct json_fields *fields)

@@ -13,6 +13,7 @@ struct json_fields {
     bool decided; /* a path ends here */
     bool keep;    /* applies to the members that have no entry in `children` */
     bool as_text; /* the value becomes one cJSON_Raw node */
+    int mark;     /* of the objects that are parsed with it; see json_trimmed.h */
     struct json_fields *children;
     size_t child_count;
 };

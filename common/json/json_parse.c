@@ -471,6 +471,7 @@ static bool parse_chosen(struct parser *p, cJSON *item, const struct json_fields
         return parse_tree(p, item);
     bool is_object = peek(p) == '{';
     begin_value(p, item);
+    item->type |= is_object ? fields->mark : 0;
     skip_space(p);
     int depth = 1;
     for (bool more = peek(p) != closing(item) || go_on(p, &item, &depth); more;

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include "common/base/mem.h"
+#include "common/json/json_trimmed.h"
 
 enum { NAME_MAX_LEN = 64, LOWEST_LOG_FD = 10 };
 
@@ -71,6 +72,8 @@ void crash_reporting_start(void)
     cleanup_close int fd = path ? open(path, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
     if (fd >= 0 && fstat(fd, &log_file) == 0) /* low numbers have a meaning to some programs */
         log_fd = fcntl(fd, F_DUPFD_CLOEXEC, LOWEST_LOG_FD);
+    if (log_fd >= 0)
+        json_check_trimmed(crash_log_append);
 
     static const int fatal[] = {SIGSEGV, SIGBUS, SIGABRT, SIGFPE, SIGILL, SIGTRAP, SIGSYS};
     const struct sigaction action = {.sa_sigaction = on_fatal_signal,

@@ -1,6 +1,7 @@
 /* Reports crashes, which a supervisor would otherwise hide by restarting the program. A fatal
  * signal or an unexpected exit writes one line, "NAME[PID] crashed: REASON", to standard error, and
- * appends it to the file that $SKIFF_FAULT_LOG names, if that exists. */
+ * appends it to the file that $SKIFF_FAULT_LOG names, if that exists. That file also gets the reads
+ * of fields that are not cached (json_trimmed.h), which do not end the program. */
 #pragma once
 #include <stdbool.h>
 

@@ -1,7 +1,10 @@
 #include "controller-manager/framework/cached_fields.h"
 #include "common/json/json.h"
+#include "common/json/json_trimmed.h"
 #include "common/base/text.h"
 #include "controller-manager/framework/objects.h"
+
+#define FOLLOWED_CONDITIONS "Ready,DisruptionTarget"
 
 #define CONTAINER(list) list ".name " list ".ports " list ".resources " list ".restartPolicy "
 #define CONTAINER_STATUS(list)                                                                     \
@@ -47,7 +50,7 @@ static bool is_claim(const cJSON *volume)
 
 static bool is_followed(const cJSON *condition)
 {
-    return one_of(json_str_or(condition, "type", ""), "Ready,DisruptionTarget");
+    return one_of(json_str_or(condition, "type", ""), FOLLOWED_CONDITIONS);
 }
 
 static void strip_pod(cJSON *pod)
@@ -55,8 +58,10 @@ static void strip_pod(cJSON *pod)
     cJSON *status = json_get(pod, "status");
     keep_items(json_get(pod, "spec"), "volumes", is_claim);
     /* A Job's failure policy can name any condition. */
-    if (strcmp(json_str_or(controller_ref(pod), "kind", ""), "Job") != 0)
+    if (strcmp(json_str_or(controller_ref(pod), "kind", ""), "Job") != 0) {
         keep_items(status, "conditions", is_followed);
+        json_mark_trimmed(json_get(status, "conditions"), true, FOLLOWED_CONDITIONS);
+    }
     if (json_get(status, "podIP") && cJSON_GetArraySize(json_get(status, "podIPs")) == 1)
         json_remove(status, "podIPs");
 }

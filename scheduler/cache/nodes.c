@@ -159,6 +159,7 @@ unsigned cache_set_node(struct cache *c, const char *name, const char *text, siz
         return 0;
     n->fingerprint = fingerprint;
     cleanup_json cJSON *node = json_parse(buf_str(fields), fields->len, NULL);
+    excerpt_mark(node, node_fields, 0);
     return update_node(c, n, node);
 }
 

@@ -1,6 +1,7 @@
 #include "scheduler/records/excerpt.h"
 #include <string.h>
 #include "common/json/json.h"
+#include "common/json/json_trimmed.h"
 
 enum { ALL_COPIES = (1 << EXCERPT_COPIES) - 1, USUAL_SIZE = 1000 };
 
@@ -100,6 +101,25 @@ void excerpt_take(struct excerpt *e, const char *text, size_t len,
     for (int i = 0; i < EXCERPT_COPIES; i++)
         buf_reserve(&e->copies[i], USUAL_SIZE);
     take_value(e, &s, fields, ALL_COPIES, true);
+}
+
+void excerpt_mark(cJSON *tree, const struct excerpt_field *fields, int copy)
+{
+    if (!json_checks_trimmed || !tree || !fields)
+        return;
+    if (cJSON_IsArray(tree)) {
+        for (cJSON *item = tree->child; item; item = item->next)
+            excerpt_mark(item, fields, copy);
+        return;
+    }
+    cleanup_buf struct buf names = {0};
+    for (const struct excerpt_field *f = fields; f->name; f++) {
+        if (!(f->copies & 1u << copy))
+            continue;
+        buf_printf(&names, "%s%s", names.len ? "," : "", f->name);
+        excerpt_mark(json_get(tree, f->name), f->members, copy);
+    }
+    json_mark_trimmed(tree, true, buf_str(&names));
 }
 
 void excerpt_clear(struct excerpt *e)

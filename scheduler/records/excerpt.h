@@ -2,6 +2,7 @@
  * tree. Equal excerpts have equal text, which is how identical pods and unchanged nodes are
  * recognized. The input is not validated; malformed input gives a malformed excerpt. */
 #pragma once
+#include <cjson/cJSON.h>
 #include "common/base/buf.h"
 #include "common/json/json_skim.h"
 
@@ -22,5 +23,7 @@ struct excerpt {
 
 void excerpt_take(struct excerpt *e, const char *text, size_t len,
                   const struct excerpt_field *fields);
+/* Marks a parsed copy with the fields that it can have (json_trimmed.h). */
+void excerpt_mark(cJSON *tree, const struct excerpt_field *fields, int copy);
 void excerpt_clear(struct excerpt *e);
 #define cleanup_excerpt __attribute__((cleanup(excerpt_clear)))

@@ -198,8 +198,8 @@ struct pod_info *pod_info_parse(const char *text, size_t len, enum pod_text keep
     cleanup_free char *labels = mem_strndup(slices[LABELS].at, length_of(slices[LABELS]));
     p->refs = 1;
     p->labels = label_set_intern(labels);
-    p->template =
-        pod_template_intern(buf_str(&excerpt.copies[pending ? PENDING_COPY : BOUND_COPY]), pending);
+    int copy = pending ? PENDING_COPY : BOUND_COPY;
+    p->template = pod_template_intern(buf_str(&excerpt.copies[copy]), pending, pod_fields, copy);
     p->priority = parse_priority(slices[PRIORITY]);
     p->terminating = length_of(json_slice_string(&slices[DELETED]));
     p->finished = json_slice_is(&slices[PHASE], "\"Succeeded\"") ||

@@ -109,10 +109,20 @@ static void parse_pending(struct pod_template *t, cJSON *pod_taken, const char *
     parse_spread(t, ns);
 }
 
-static void *create_template(const char *text, const void *pending)
+struct template_source {
+    bool pending;
+    const struct excerpt_field *fields;
+    int copy;
+};
+
+static void *create_template(const char *text, const void *argument)
 {
+    const struct template_source *source = argument;
     struct pod_template *t = mem_alloc(sizeof *t);
     cJSON *pod = json_parse(text, strlen(text), NULL);
+    excerpt_mark(pod, source->fields, source->copy);
+    if (pod && source->pending) /* it holds no resources yet */
+        json_set(pod, "status", cJSON_CreateObject());
     const cJSON *spec = json_get(pod, "spec"), *container;
     const char *ns = json_str_or(pod, "metadata.namespace", "");
 
@@ -131,7 +141,7 @@ static void *create_template(const char *text, const void *pending)
             parse_ports(t, container);
     parse_terms(t, json_path(spec, "affinity.podAffinity"), ns, TERM_AFFINITY);
     parse_terms(t, json_path(spec, "affinity.podAntiAffinity"), ns, TERM_ANTI_AFFINITY);
-    if (*(const bool *)pending)
+    if (source->pending)
         parse_pending(t, pod, ns);
     else
         cJSON_Delete(pod);
@@ -157,11 +167,12 @@ static void destroy_template(void *record)
     free(t);
 }
 
-const struct pod_template *pod_template_intern(const char *text, bool pending)
+const struct pod_template *pod_template_intern(const char *text, bool pending,
+                                               const struct excerpt_field *fields, int copy)
 {
     static struct intern_table tables[] = {
         {.create = create_template, .destroy = destroy_template},
         {.create = create_template, .destroy = destroy_template},
     };
-    return intern(&tables[pending], text, &pending);
+    return intern(&tables[pending], text, &(struct template_source){pending, fields, copy});
 }

@@ -2,6 +2,7 @@
  * same template are identical to the plugins, except for their volume and resource claims. The
  * template of a bound pod has only what affects other pods. */
 #pragma once
+#include "scheduler/records/excerpt.h"
 #include "scheduler/records/labels.h"
 #include "scheduler/records/resources.h"
 
@@ -54,7 +55,9 @@ struct pod_template {
     bool may_preempt, gated, claims_devices;
 };
 
-/* `text` is a Pod in JSON, reduced to the fields that pod_info.c lists. */
-const struct pod_template *pod_template_intern(const char *text, bool pending);
+/* `text` is a Pod in JSON, reduced to the fields that pod_info.c lists: the given copy of
+ * an excerpt with these fields. */
+const struct pod_template *pod_template_intern(const char *text, bool pending,
+                                               const struct excerpt_field *fields, int copy);
 /* Everything of a TopologySpreadConstraint but its selector. Strings point into the JSON. */
 struct spread_constraint spread_constraint_from_json(const cJSON *json);

@@ -1,10 +1,19 @@
 /* What the main() of every Check program ends with. */
 #pragma once
 #include <check.h>
+#include <stdlib.h>
+#include "common/json/json_trimmed.h"
+
+static inline void abort_on_trimmed_read(const char *line)
+{
+    (void)line;
+    abort();
+}
 
 /* Runs it; the exit status. */
 static inline int suite_run(Suite *s)
 {
+    json_check_trimmed(abort_on_trimmed_read);
     SRunner *r = srunner_create(s);
     srunner_run_all(r, CK_ENV);
     int failed = srunner_ntests_failed(r);

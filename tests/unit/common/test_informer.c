@@ -90,7 +90,7 @@ START_TEST(list_and_watch)
     ck_assert_ptr_nonnull(o);
     ck_assert_str_eq(json_str_or(o->json, "kind", ""), "Pod");
     ck_assert_str_eq(json_str_or(o->json, "apiVersion", ""), "v1");
-    ck_assert_ptr_null(json_path(o->json, "metadata.managedFields"));
+    ck_assert_ptr_null(cJSON_GetObjectItemCaseSensitive(json_get(o->json, "metadata"), "managedFields"));
     ck_assert_int_eq((int)informer_resource_version(i), 101);
 
     fake_add(a, "v1/pods", POD("y", "b"));
