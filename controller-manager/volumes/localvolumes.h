@@ -19,8 +19,8 @@ bool local_volume_is_ours(const cJSON *volume);
 /* Grows one of our volumes to what its bound claim asks for. */
 bool local_volume_grow(struct kube_client *client, struct recorder *recorder, const cJSON *volume,
                        const cJSON *claim, struct error **err);
-/* Whether it is one of ours that has had a claim, and has the policy Delete. Such a volume keeps
- * the finalizer VOLUME_PROTECTION until local_volume_delete() removes it (KEP-2644). */
+/* Whether it is one of ours that has had a claim, and has the policy Delete. Once released, it
+ * keeps the finalizer VOLUME_PROTECTION until local_volume_delete() removes it (KEP-2644). */
 bool local_volume_is_deleted_with_claim(const cJSON *volume);
 /* Deletes such a volume after its release, as soon as its node has removed the directory. Call it
  * again when the volume or a node has changed. */

@@ -158,7 +158,8 @@ static bool reconcile_volume(struct controller *c, const char *key, struct error
     bool has = meta_has_finalizer(volume->json, VOLUME_PROTECTION), going = meta_deleting(volume->json);
     if (has == !going || (going && !strcmp(json_str_or(volume->json, "status.phase", ""), "Bound")))
         return true;
-    if (going && local_volume_is_deleted_with_claim(volume->json))
+    if (going && !strcmp(json_str_or(volume->json, "status.phase", ""), "Released") &&
+        local_volume_is_deleted_with_claim(volume->json))
         return true; /* the binder removes the finalizer */
     return set_finalizer(c->client, "v1", "persistentvolumes", volume->json, VOLUME_PROTECTION,
                          !going, err);
