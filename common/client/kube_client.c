@@ -13,6 +13,7 @@
 #include "common/http/http2_client.h"
 #include "common/http/http_client.h"
 #include "common/json/json.h"
+#include "common/json/json_trimmed.h"
 #include "common/json/json_arena.h"
 #include "common/client/kube_client_flow.h"
 #include "common/base/log.h"
@@ -453,6 +454,8 @@ cJSON *kube_create(struct kube_client *c, const char *collection_path, const cJS
 
 cJSON *kube_update(struct kube_client *c, const char *path, const cJSON *object, struct error **err)
 {
+    if (json_is_trimmed(object)) /* an update would erase all that was dropped */
+        json_check_name(object, "*", 1);
     return kube_request(c, "PUT", path, NULL, object, err);
 }
 
