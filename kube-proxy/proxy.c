@@ -589,13 +589,19 @@ static void strip_node(cJSON *node)
                  WIREGUARD_KEY_ANNOTATION "," BEHIND_NAT_ANNOTATION "," PUBLIC_ADDRESS_ANNOTATION);
 }
 
+static void strip_service(cJSON *service)
+{
+    json_trim_to(json_path(service, "metadata.labels"), "service.kubernetes.io/service-proxy-name");
+}
+
 /* Every node holds these objects for the whole cluster, so it keeps only what it reads. */
 static const struct informer_options watched_services = {
     .api_version = "v1",
     .resource = "services",
     .label_selector = PROXIED,
     .fields = "spec status.loadBalancer -spec.selector -spec.ipFamilies -spec.ipFamilyPolicy "
-              "-spec.ports.targetPort -spec.ports.appProtocol",
+              "-spec.ports.targetPort -spec.ports.appProtocol metadata.labels",
+    .strip = strip_service,
     .shares_json = true};
 static const struct informer_options watched_nodes = {
     .api_version = "v1",
@@ -624,7 +630,8 @@ static void watch_slices(struct proxy *p, struct kube_client *client)
         .api_version = "discovery.k8s.io/v1",
         .resource = "endpointslices",
         .label_selector = PROXIED,
-        .fields = "metadata.labels metadata.annotations " PROXY_SLICE_FIELDS};
+        .fields = "metadata.labels metadata.annotations metadata.uid metadata.resourceVersion "
+                  PROXY_SLICE_FIELDS};
     p->slice_feed = object_feed_new(&options, on_slice, p);
     p->slices = object_feed_informer(p->slice_feed);
 }
