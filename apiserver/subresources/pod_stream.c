@@ -14,7 +14,7 @@
 #include "common/http/tunnel_translation.h"
 #include "common/program/features.h"
 
-enum { COMMAND_MAX = 4096, PORTS_MAX = 64 };
+enum { COMMAND_MAX = 4096 };
 enum stream { EXEC, ATTACH, PORT_FORWARD };
 
 /* WebSocket clients ask by GET; to run something in a pod takes the right to create all the same.
@@ -72,6 +72,16 @@ static void add_all(struct buf *b, const struct httpd_request *http, const char 
         add_query_parameter(b, to, values[i]);
 }
 
+/* One parameter for each, because the kubelets of earlier releases read no lists. */
+static void add_ports(struct buf *b, const struct httpd_request *http)
+{
+    cleanup_json cJSON *options = cJSON_CreateObject();
+    connect_add_ports(options, http, NULL); /* admit_connection() has refused invalid ones */
+    const cJSON *ports = json_get(options, "ports"), *port;
+    cJSON_ArrayForEach (port, ports)
+        buf_printf(b, "%cport=%d", port == ports->child ? '?' : '&', port->valueint);
+}
+
 static void add_flag(struct buf *b, const struct httpd_request *http, const char *from, const char *to)
 {
     if (query_bool(http, from))
@@ -82,7 +92,7 @@ static void add_options(struct write *w, enum stream stream, struct buf *path)
 {
     const struct httpd_request *http = w->req->http;
     if (stream == PORT_FORWARD) {
-        add_all(path, http, "ports", "port", PORTS_MAX);
+        add_ports(path, http);
         return;
     }
     add_flag(path, http, "stdin", "input");

@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/http/tunnel.h"
+#include "common/pod/port_list.h"
 #include "kubelet/pod/pod.h"
 #include "common/http/tunnel_translation.h"
 #include <pthread.h>
@@ -14,7 +15,8 @@
 #include <string.h>
 #include <strings.h>
 
-enum { STREAMS_MAX = 256, STACK_SIZE = 512 * 1024, COMMAND_MAX = 4096, PORTS_MAX = 64 };
+enum { STREAMS_MAX = 256, STACK_SIZE = 512 * 1024, COMMAND_MAX = 4096 };
+enum { PORTS_MAX = 128 }; /* each takes two of a WebSocket's 256 channels */
 
 static atomic_int running;
 
@@ -73,22 +75,35 @@ static bool flag(const struct httpd_request *r, const char *name)
     return text && (strcmp(text, "1") == 0 || strcmp(text, "true") == 0);
 }
 
-static bool read_ports(const struct httpd_request *r, int32_t *ports, size_t *count, struct error **err)
+/* With SPDY, also inside a WebSocket, each stream names its port instead. */
+static bool read_ports(const struct stream *s, int32_t *ports, size_t *count, struct error **err)
 {
-    const char *values[PORTS_MAX];
-    size_t n = httpd_query_all(r, "port", values, PORTS_MAX);
-    if (n > PORTS_MAX) {
-        error_set(err, 400, "BadRequest", "too many ports");
+    if (s->codec || strcasecmp(httpd_header(s->request, "Upgrade"), "websocket") != 0)
+        return true;
+    const char *values[PORTS_MAX + 1];
+    size_t n = httpd_query_all(s->request, "port", values, ARRAY_LEN(values));
+    if (!n) {
+        error_set(err, 400, "BadRequest", "query parameter \"port\" is required");
         return false;
     }
-    for (size_t i = 0; i < n; i++) {
-        char *end;
-        long port = strtol(values[i], &end, 10);
-        if (!*values[i] || *end || port < 1 || port > 65535) {
-            error_set(err, 400, "BadRequest", "invalid port \"%s\"", values[i]);
+    for (size_t i = 0; i < n && i < ARRAY_LEN(values); i++) {
+        cleanup_json cJSON *list = cJSON_CreateArray();
+        if (!port_list_append(list, values[i], err)) {
+            error_wrap(err, "unable to parse \"%s\" as a port", values[i]);
             return false;
         }
-        ports[(*count)++] = (int32_t)port;
+        const cJSON *port;
+        cJSON_ArrayForEach (port, list) {
+            if (!port->valueint) {
+                error_set(err, 400, "BadRequest", "port \"%s\" must be > 0", values[i]);
+                return false;
+            }
+            if (*count == PORTS_MAX) {
+                error_set(err, 400, "BadRequest", "a WebSocket can forward at most %d ports", PORTS_MAX);
+                return false;
+            }
+            ports[(*count)++] = port->valueint;
+        }
     }
     return true;
 }
@@ -144,7 +159,7 @@ static char *ask_runtime(const struct stream *s, struct error **err)
     } else {
         int32_t ports[PORTS_MAX];
         size_t n = 0;
-        if (read_ports(r, ports, &n, err))
+        if (read_ports(s, ports, &n, err))
             cri_port_forward(&s->kubelet->cri, id, ports, n, &url, err);
     }
     return url;

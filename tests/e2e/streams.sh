@@ -190,6 +190,22 @@ kn create rolebinding reader --role=reader --serviceaccount="$NS:reader" >/dev/n
 reader_refused() { fails_with '[Ff]orbidden' kn --as="system:serviceaccount:$NS:reader" exec one -- true; }
 comes_to "who may only get may not exec" 'cannot create resource "pods/exec"' reader_refused
 
+kn create serviceaccount forwarder >/dev/null
+k create clusterrolebinding "$NS" --clusterrole=cluster-admin --serviceaccount="$NS:forwarder" >/dev/null
+token=$(kn create token forwarder) server=$(k config view --minify -o 'jsonpath={..server}')
+open_websocket() { # path
+    up_to 10 '^HTTP/1.1 101' curl -sikN --http1.1 -H "Authorization: Bearer $token" -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' \
+        -H 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==' -H 'Sec-WebSocket-Protocol: v4.channel.k8s.io' -w '\n' "$server/api/v1/$1"
+}
+of_pod=namespaces/$NS/pods/one/portforward of_kubelet=nodes/$(kn get pod one -o 'jsonpath={.spec.nodeName}')/proxy/portForward/$NS/one
+comes_to "port-forward takes a list of ports" '^HTTP/1.1 101' open_websocket "$of_pod?ports=80,81&ports=82"
+check_output "also the kubelet, as Kubernetes' apiserver sends it" '^HTTP/1.1 101' open_websocket "$of_kubelet?port=80,81"
+check_output "which refuses an invalid one" 'unable to parse .*80,x.* as a port' open_websocket "$of_kubelet?port=80,x"
+check_output "port 0 is refused" 'port "0" must be > 0' open_websocket "$of_pod?ports=80,0"
+check_output "a WebSocket needs a port" 'query parameter "port" is required' open_websocket "$of_pod"
+check_output "too many ports are refused, not dropped" 'at most 128 ports' open_websocket "$of_pod?ports=$(seq -s, 129)"
+k delete clusterrolebinding "$NS" >/dev/null
+
 echo "-- nothing stays behind"
 # Open files and threads of all apiservers and kubelets.
 holds() {

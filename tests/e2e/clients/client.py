@@ -79,14 +79,14 @@ ran.write_stdin("typed\n")
 ran.run_forever(timeout=5 * PATIENCE)
 check("exec has output and errors", (ran.read_stdout(), ran.read_stderr()) == ("out\ntyped\n", "err\n"))
 check("and tells the exit code", ran.returncode == 4, ran.returncode)
-forward = portforward(core.connect_get_namespaced_pod_portforward, pod, NS, ports="8080")
+forward = portforward(core.connect_get_namespaced_pod_portforward, pod, NS, ports="8081,8080")
 s, answer = forward.socket(8080), b""
 s.settimeout(5 * PATIENCE)
 s.sendall(b"GET /index.html HTTP/1.0\r\n\r\n")
 while part := s.recv(4096):
     answer += part
 s.close()
-check("port-forward carries a request", answer.endswith(b"hello\n"), answer)
+check("port-forward carries a request to the second port of a list", answer.endswith(b"hello\n"), answer)
 check("without an error", forward.error(8080) is None, forward.error(8080))
 apps.patch_namespaced_deployment_scale("python-web", NS, {"spec": {"replicas": 1}})
 check("it is scaled", apps.read_namespaced_deployment("python-web", NS).spec.replicas == 1)

@@ -188,6 +188,12 @@ answers "also for who takes a field" .data.a 2 PATCH "$N/forced?fieldManager=b&f
 check_output "watch=yes is a watch" '"type":"ADDED"' c GET "$N?watch=yes&timeoutSeconds=1"
 answers "watch=False is a list" .kind ConfigMapList GET "$N?watch=False"
 answers "a timeout is a duration" '"\(.code) \(.message)"' '400 invalid timeout specified in the request URL - time: invalid duration "abc"' GET "$N?timeout=abc"
+for refusal in '80,x "x": invalid syntax' '80, "": invalid syntax' ' "": invalid syntax' '80&ports=-1 "-1": invalid syntax' '%2B80 "+80": invalid syntax' \
+    '%2080 " 80": invalid syntax' '65536 "65536": value out of range' '99999999999999999999x "99999999999999999999x": value out of range'; do
+    answers "port-forward refuses ports=${refusal%% *}" '"\(.code) \(.message)"' "400 cannot convert to []int32: strconv.ParseUint: parsing ${refusal#* }" \
+        GET "/api/v1/namespaces/default/pods/absent/portforward?ports=${refusal%% *}"
+done
+answers "and accepts lists of ports" .code 404 GET '/api/v1/namespaces/default/pods/absent/portforward?ports=0,080&ports=65535'
 answers "a collection is deleted as far as the limit says" '.items | length' 2 DELETE "$N?$OF&limit=2"
 check_equal "the rest stays" 4 "$(c GET "$N?$OF" | jq '.items | length')"
 finish
