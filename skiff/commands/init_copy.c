@@ -3,7 +3,6 @@
  * An interrupted run is finished at the container's next start, with the data that it has restored.
  */
 #include "skiff/commands/init_copy.h"
-#include <fcntl.h>
 #include "common/api/conditions.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -116,11 +115,7 @@ static const struct step step_restore_objects = {"Restore the prepared cluster",
 static bool restore_volumes(struct machine *machine, struct error **err)
 {
     (void)machine;
-    cleanup_buf struct buf warnings = {0};
-    bool ok = process_run(ARGV("/usr/local/lib/skiff-node/unpack-volumes"), -1, &warnings, err);
-    if (ok && warnings.len) /* such as an attribute that this file system does not support */
-        console_warn("%.2000s", warnings.data);
-    return ok;
+    return process_run(ARGV("/usr/local/lib/skiff-node/unpack-volumes"), -1, NULL, err);
 }
 /* It comes before the objects, so it is never repeated once a pod may have written to a volume. */
 static const struct step step_restore_volumes = {"Restore the prepared volumes", restore_volumes,
@@ -128,11 +123,7 @@ static const struct step step_restore_volumes = {"Restore the prepared volumes",
 
 static bool import_images(struct machine *machine, struct error **err)
 {
-    cleanup_close int archive = open(PREPARED_IMAGES, O_RDONLY | O_CLOEXEC);
-    cleanup_json cJSON *names =
-        archive < 0 ? NULL : image_archive_import(machine, archive, NULL, err);
-    error_wrap(err, PREPARED_IMAGES);
-    return archive < 0 || names;
+    return image_archive_restore(machine, PREPARED_IMAGES, err);
 }
 static const struct step step_import_images = {"Import its images", import_images, NULL};
 

@@ -1,6 +1,8 @@
 /* ctr reads the archives. It takes names literally, and succeeds even if it has found no image, so
  * the result is read from its output. */
 #include "skiff/node/image_archive.h"
+#include <errno.h>
+#include <fcntl.h>
 #include <regex.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -120,6 +122,19 @@ cJSON *image_archive_import(const struct machine *machine, int archive, const ch
     else if (!name || add_name(machine, first->string, name, names, err))
         return json_dup(names);
     return NULL;
+}
+
+bool image_archive_restore(const struct machine *machine, const char *path, struct error **err)
+{
+    cleanup_close int archive = open(path, O_RDONLY | O_CLOEXEC);
+    if (archive < 0 && errno == ENOENT)
+        return true;
+    if (archive < 0)
+        error_set_errno(err, errno, "open it");
+    cleanup_json cJSON *images = archive < 0 ? NULL : run_import(machine, archive, "", err);
+    if (!images)
+        error_wrap(err, "%s", path);
+    return images != NULL;
 }
 
 cJSON *image_names_list(const struct machine *machine, struct error **err)

@@ -1,5 +1,7 @@
+/* Exports the container images of a node into one archive, for a prepared image or for another
+ * containerd.root. ctr exports those whose content is complete, and image_rebuild.h adds those that
+ * are only unpacked. */
 #include "skiff/node/image_transfer.h"
-#include <fcntl.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "skiff/base/console.h"
@@ -22,35 +24,73 @@ static char *archive_path(const cJSON *settings, const char *suffix)
     return mem_printf("%s/skiff-moved-images.tar%s", root_of(settings), suffix);
 }
 
-/* Appends the images whose content is complete to the command, and maps those that are only
- * unpacked to their digests. CRI adds the names "sha256:ID" by itself. */
-static bool list_images(const struct machine *machine, const char *skipped, cJSON *command,
-                        cJSON *unpacked, struct error **err)
+/* CRI and ctr add such names by themselves. */
+static bool is_generated_name(const char *name)
+{
+    return text_after(name, "sha256:") || text_after(name, "import-2");
+}
+
+/* Returns a new array of {name, digest, status, isUnpacked}. */
+static cJSON *check_images(const struct machine *machine, struct error **err)
 {
     cleanup_free char *socket = containerd_socket(machine);
     cleanup_buf struct buf listing = {0};
     if (!process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "check",
                           "--snapshotter", runtime_current_snapshotter(machine)),
                      -1, &listing, err))
-        return false;
+        return NULL;
+    cJSON *images = cJSON_CreateArray();
     for (char *rest = listing.data, *line; (line = strsep(&rest, "\n"));) {
-        char name[512], digest[160], status[16];
-        if (sscanf(line, "%511s %*s %159s %15s", name, digest, status) != 3 || !strchr(name, '/') ||
-            one_of(name, skipped))
+        char name[1024], digest[160], status[16];
+        if (sscanf(line, "%1023s %*s %159s %15s", name, digest, status) != 3 ||
+            !text_after(digest, "sha"))
             continue;
-        if (same_text(status, "complete"))
-            json_append_str(command, name);
-        else if (same_text(status, "incomplete") && strstr(line, " true"))
-            json_map_set_str(unpacked, name, digest);
-        else if (one_of(status, "incomplete,unavailable"))
-            console_warn("the image %s is incomplete, so it must be pulled or imported again",
-                         name);
+        cJSON *image = cJSON_CreateObject();
+        json_set_str(image, "name", name);
+        json_set_str(image, "digest", digest);
+        json_set_str(image, "status", status);
+        json_set_bool(image, "isUnpacked", strstr(line, " true") != NULL);
+        cJSON_AddItemToArray(images, image);
     }
-    return true;
+    return images;
+}
+
+static bool has_given_name(const cJSON *images, const char *digest)
+{
+    const cJSON *image;
+    cJSON_ArrayForEach (image, images)
+        if (same_text(json_str(image, "digest"), digest) &&
+            !is_generated_name(json_str(image, "name")))
+            return true;
+    return false;
+}
+
+/* Appends the images whose content is complete to the command, maps those that are only unpacked to
+ * their digests, and appends the names of the others to `incomplete`. */
+static bool list_images(const struct machine *machine, const char *skipped, cJSON *command,
+                        cJSON *unpacked, struct buf *incomplete, struct error **err)
+{
+    cleanup_json cJSON *images = check_images(machine, err);
+    const cJSON *image;
+    cJSON_ArrayForEach (image, images) {
+        const char *name = json_str(image, "name"), *digest = json_str(image, "digest");
+        bool is_complete = same_text(json_str(image, "status"), "complete");
+        if (one_of(name, skipped))
+            continue;
+        if (!is_complete && !json_bool(image, "isUnpacked", false))
+            buf_printf(incomplete, "%s%s", incomplete->len ? " " : "", name);
+        else if (is_generated_name(name) && has_given_name(images, digest))
+            continue;
+        else if (is_complete)
+            json_append_str(command, name);
+        else
+            json_map_set_str(unpacked, name, digest);
+    }
+    return images != NULL;
 }
 
 bool image_transfer_export(const struct machine *machine, const char *path, const char *skipped,
-                           struct error **err)
+                           struct buf *incomplete, struct error **err)
 {
     cleanup_free char *socket = containerd_socket(machine);
     cleanup_json cJSON *command = json_split_commas("ctr,--namespace,k8s.io,--address");
@@ -62,7 +102,7 @@ bool image_transfer_export(const struct machine *machine, const char *path, cons
     json_append_str(command, path);
     int words = cJSON_GetArraySize(command);
     cleanup_json cJSON *unpacked = cJSON_CreateObject();
-    if (!list_images(machine, skipped, command, unpacked, err))
+    if (!list_images(machine, skipped, command, unpacked, incomplete, err))
         return false;
     cleanup_free const char **argv = process_argv_of(command);
     return (cJSON_GetArraySize(command) == words || process_run(argv, -1, NULL, err)) &&
@@ -82,11 +122,17 @@ bool image_transfer_save(const struct machine *from, const struct machine *to, s
         return true;
     }
     image_transfer_discard(to->settings);
+    cleanup_buf struct buf incomplete = {0};
     if (make_directories(root_of(to->settings), 0700, err) &&
-        image_transfer_export(from, partial, "", err) &&
+        image_transfer_export(from, partial, "", &incomplete, err) &&
         (!file_exists(partial) ||
-         (durable_sync_file_system(partial, err) && durable_rename(partial, archive, err))))
+         (durable_sync_file_system(partial, err) && durable_rename(partial, archive, err)))) {
+        if (incomplete.len)
+            console_warn(
+                "these images are incomplete, so they must be pulled or imported again: %s",
+                incomplete.data);
         return true;
+    }
     image_transfer_discard(to->settings);
     error_wrap(err, "containerd.root: copy the images to %s", root_of(to->settings));
     return false;
@@ -95,13 +141,10 @@ bool image_transfer_save(const struct machine *from, const struct machine *to, s
 bool image_transfer_load(const struct machine *machine, struct error **err)
 {
     cleanup_free char *path = archive_path(machine->settings, "");
-    cleanup_close int archive = open(path, O_RDONLY | O_CLOEXEC);
-    if (archive < 0)
-        return true;
-    cleanup_json cJSON *names = image_archive_import(machine, archive, NULL, err);
-    if (!names)
-        error_wrap(err, "containerd.root: %s", path);
-    return names && tree_remove(path, NULL, err);
+    if (image_archive_restore(machine, path, err))
+        return tree_remove(path, NULL, err);
+    error_wrap(err, "containerd.root");
+    return false;
 }
 
 void image_transfer_discard(const cJSON *settings)

@@ -4,9 +4,10 @@
 #pragma once
 #include "skiff/machine/machine.h"
 
-/* Writes all images but those in a comma-separated list. If there are none, it writes no file. */
+/* Writes all images but those in a comma-separated list. If there are none, it writes no file.
+ * Images that containerd could not run either are left out, and named in `incomplete`. */
 bool image_transfer_export(const struct machine *machine, const char *path, const char *skipped,
-                           struct error **err);
+                           struct buf *incomplete, struct error **err);
 /* Call while containerd still runs with the settings `from`. If it does not, this only warns. */
 bool image_transfer_save(const struct machine *from, const struct machine *to, struct error **err);
 /* Imports and deletes the archive, if there is one. */

@@ -54,6 +54,20 @@ static bool check(const struct machine *machine, const char *name, struct error 
     return false;
 }
 
+static bool export_images(const struct machine *machine, struct error **err)
+{
+    cleanup_buf struct buf incomplete = {0};
+    if (!image_transfer_export(machine, WORK_DIR PREPARED_IMAGES, images_bundled_names(),
+                               &incomplete, err))
+        return false;
+    if (incomplete.len)
+        error_setf(err,
+                   "some container images are incomplete; pull or load them again, or remove them "
+                   "with `ctr -n k8s.io images remove %s`",
+                   incomplete.data);
+    return !incomplete.len;
+}
+
 static bool pack(const struct machine *machine, const char *name, struct error **err)
 {
     cleanup_free char *store = store_data_path(machine, "");
@@ -73,11 +87,10 @@ bool prepared_write_image(const struct machine *machine, const char *name, struc
     if (!full || !check(machine, full, err))
         return false;
     /* The backup comes last, so that it is close in time to the volumes. */
-    bool ok =
-        tree_remove(WORK_DIR, NULL, err) && make_directories(WORK_DIR PREPARED_DIR, 0700, err) &&
-        image_transfer_export(machine, WORK_DIR PREPARED_IMAGES, images_bundled_names(), err) &&
-        backup_write(machine, BACKUP_MANUAL, WORK_DIR PREPARED_BACKUP, err) &&
-        pack(machine, full, err);
+    bool ok = tree_remove(WORK_DIR, NULL, err) &&
+              make_directories(WORK_DIR PREPARED_DIR, 0700, err) && export_images(machine, err) &&
+              backup_write(machine, BACKUP_MANUAL, WORK_DIR PREPARED_BACKUP, err) &&
+              pack(machine, full, err);
     tree_remove(WORK_DIR, NULL, NULL);
     return ok;
 }
