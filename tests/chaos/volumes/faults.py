@@ -17,8 +17,8 @@ class Faults:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.restarts: dict[Callable[[], None], float] = {}  # when each is due
-        self.steps = {self.hold_watches: 10, self.cut_off: 1, self.kill_manager: 1, self.kill_kubelet: 2, self.kill_driver: 1, self.reboot: 0.5,
-                      self.restart_apiserver: 0.4, self.switch_aggregated_api: 1, self.change_weather: 2}
+        self.steps = {self.hold_watches: 10, self.hold_writes: 3, self.cut_off: 1, self.kill_manager: 1, self.kill_kubelet: 2, self.kill_driver: 1,
+                      self.reboot: 0.5, self.restart_apiserver: 0.4, self.switch_aggregated_api: 1, self.change_weather: 2}
 
     def restart_later(self, random: Random, start: Callable[[], None]) -> str:
         seconds = random.choice([0.1, 0.5, 2])
@@ -52,6 +52,12 @@ class Faults:
         client.proxy.held_until |= dict.fromkeys(resources, time.monotonic() + seconds)
         history.counts["lagging watches"] += 1
         return f"hold back the watches of {client.name} for {seconds} s: {', '.join(resources)}"
+
+    def hold_writes(self, random: Random) -> str:
+        """What the program has read is out of date when its write arrives."""
+        client, seconds = random.choice([self.cluster.manager, *self.cluster.clients]), random.choice([0.5, 1, 2])
+        client.proxy.writes_held_until = time.monotonic() + seconds
+        return f"hold back the writes of {client.name} for {seconds} s"
 
     def cut_off(self, random: Random) -> str:
         client, seconds = random.choice(self.cluster.clients), random.choice([1, 3])

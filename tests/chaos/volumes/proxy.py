@@ -30,12 +30,12 @@ class Proxy(Server):
     def __init__(self, client: str) -> None:
         self.client = client
         self.held_until: dict[str, float] = {}  # the watches of each resource
-        self.cut_until = 0.0
+        self.writes_held_until = self.cut_until = 0.0
         self.writes: set[Handler] = set()  # those under way
         super().__init__(Handler)
 
     def recover(self) -> None:
-        self.held_until, self.cut_until = {}, 0
+        self.held_until, self.writes_held_until, self.cut_until = {}, 0, 0
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -87,6 +87,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return
         if self.command != "GET":
             self.server.writes.add(self)
+            time.sleep(max(0, self.server.writes_held_until - time.monotonic()))
         if model.happens(model.weather.slow_request):
             time.sleep(model.chance.uniform(0.05, 1))
         self.upstream.request(self.command, self.path, body or None, dict(self.headers))

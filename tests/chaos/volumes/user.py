@@ -137,31 +137,24 @@ def delete_claim(random: Random) -> str | None:
     return None
 
 
-def set_retain(claim: Claim) -> bool:
-    if not change(VOLUME, claim.volume, lambda volume: not api.is_deleting(volume) and api.update(VOLUME, volume, spec={"persistentVolumeReclaimPolicy": "Retain"})):
-        return False
+def set_retain(claim: Claim | None) -> str | None:
+    def write(volume: Object) -> Object | None:
+        return None if api.is_deleting(volume) else api.update(VOLUME, volume, spec={"persistentVolumeReclaimPolicy": "Retain"})
+
+    if not claim or not change(VOLUME, claim.volume, write):
+        return None
     claim.is_volume_retained, claim.is_data_retained = True, claim.is_wanted
-    return True
-
-
-def disposable_claims() -> list[Claim]:
-    return [claim for claim in wanted_claims() if claim.volume and not claim.is_volume_retained]
+    return f"set the volume of {claim} to Retain"
 
 
 def retain_volume(random: Random) -> str | None:
-    claim = pick(random, disposable_claims())
-    return f"set the volume of {claim} to Retain" if claim and set_retain(claim) else None
+    return set_retain(pick(random, (claim for claim in wanted_claims() if claim.volume and not claim.is_volume_retained)))
 
 
-def delete_and_retain(random: Random) -> str | None:
+def retain_released_volume(random: Random) -> str | None:
     """It may be too late for the data, but the PersistentVolume must stay if the change is accepted."""
-    claim = pick(random, (claim for claim in disposable_claims() if not any(claim in pod.claims for pod in living_pods())))
-    if not claim:
-        return None
-    claim.is_deleted = True
-    api.delete(CLAIM, claim.name)
-    api.holds_soon(lambda: at(api.get(VOLUME, claim.volume), "status.phase") != "Bound")
-    return f"delete {claim}" + (", and then set its volume to Retain" if set_retain(claim) else "")
+    released = {at(volume, "metadata.name") for volume in api.items(VOLUME) if at(volume, "status.phase") == "Released"}
+    return set_retain(pick(random, (claim for claim in model.claims.values() if claim.volume in released and not claim.is_volume_retained)))
 
 
 def request_volume_deletion(claim: Claim) -> bool:
@@ -286,5 +279,6 @@ def change_crd_version(_: Random) -> str:
 
 BASIC_STEPS = {create_dynamic_claim: 8, create_static_claim: 5, delete_claim: 2, create_pod: 14, replace_pod: 12, delete_pod: 5, release_pod: 3,
                create_owner: 4, restore_volume_object: 4}
-OTHER_STEPS = {create_rival_claim: 1, delete_owner: 2, delete_volume: 1, retain_volume: 1, delete_and_retain: 2, remove_volume_object: 2, change_crd_version: 2}
-DELETIONS = {delete_pod: 6, release_pod: 3, delete_claim: 3, delete_owner: 2, delete_volume: 1, delete_and_retain: 1}
+OTHER_STEPS = {create_rival_claim: 1, delete_owner: 2, delete_volume: 1, retain_volume: 1, retain_released_volume: 10,
+               remove_volume_object: 2, change_crd_version: 2}
+DELETIONS = {delete_pod: 6, release_pod: 3, delete_claim: 3, delete_owner: 2, delete_volume: 1, retain_released_volume: 3}
