@@ -20,6 +20,7 @@ import user
 from faults import Faults
 
 Step = Callable[[Random], str | None]
+LEFT_OUT = set(os.environ.get("WITHOUT", "").split())
 CONVERGE_SECONDS = int(os.environ.get("CONVERGE_SECONDS", 70 * api.PATIENCE))  # Back-offs have grown during the faults.
 
 
@@ -29,6 +30,8 @@ class Run:
         model.chance.seed(seed)
         self.cluster = programs.Cluster(logs)
         self.faults = Faults(self.cluster)
+        if unknown := LEFT_OUT - {step.__name__ for step in user.OTHER_STEPS | self.faults.steps}:
+            raise ValueError(f"WITHOUT names no fault or optional step: {' '.join(sorted(unknown))}")
 
     def start(self) -> None:
         self.cluster.store.start()
@@ -58,7 +61,7 @@ class Run:
         self.draws += 1
         random = Random(f"{self.seed}/{self.draws}")
         step, seconds = random.choices(list(steps), list(steps.values()))[0], random.choice([0, 0, 0.02, 0.1, 0.3, 0.6])
-        if text := step(random):
+        if step.__name__ not in LEFT_OUT and (text := step(random)):
             history.step(text)
             self.pause(seconds)
 
