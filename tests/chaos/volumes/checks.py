@@ -19,7 +19,7 @@ def watch_claims() -> None:
             history.violation("data", f"{claim} was bound to {volume}, which is not its volume")
         if (event == "DELETED" or api.is_deleting(item)) and claim.is_wanted:
             owners = " and ".join(owner.name for owner in claim.owners if not owner.is_deleted)
-            history.violation("owner", f"{claim} was deleted, although " + (f"its owner {owners} exists" if owners else "nobody asked for that"))
+            history.violation("owner", f"{claim} was deleted, although " + (f"it is still owned by {owners}" if owners else "nobody asked for that"))
         if event == "DELETED":
             check_no_pod_uses(claim)
 

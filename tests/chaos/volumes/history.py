@@ -40,6 +40,7 @@ def violation(rule: str, text: str) -> None:
     if text not in violations[rule]:
         violations[rule][text] = len(steps)
         note(f"VIOLATION: {text}")
+        print(f"VIOLATION: {text}", flush=True)
 
 
 def reporting_errors(function: Callable) -> Callable:

@@ -75,9 +75,10 @@ class Run:
         self.pause(0)
 
     def play(self, count: int) -> None:
-        # Each seed favours some steps, so that sequences which need one step often and another rarely do occur.
+        # Each seed favours some steps and perhaps a driver, so that sequences which need one step often and another rarely do occur.
         random = Random(self.seed)
         steps = {step: weight * random.choice([0.2, 1, 1, 3]) for step, weight in (user.OTHER_STEPS | self.faults.steps).items()} | user.BASIC_STEPS
+        user.drivers += [random.choice(user.drivers)] * random.choice([0, 20])
         self.take_step({self.faults.change_weather: 1})
         while len(history.steps) < count:
             self.take_step(steps)

@@ -233,6 +233,15 @@ def replace_pod(random: Random) -> str | None:
     return pod and f"{end_pod(random, pod)}, and {submit_pod(random, list(pod.claims), random.choice([pod.node, *model.NODES]))}"
 
 
+def abandon_claim(random: Random) -> str | None:
+    """Deletes the newest claim together with its pods, perhaps while its volume is still being created or mounted."""
+    if not (claims := wanted_claims()):
+        return None
+    claims[-1].is_deleted = True
+    api.delete(CLAIM, claims[-1].name)
+    return ", and ".join([f"delete {claims[-1]}", *(end_pod(random, pod) for pod in living_pods() if claims[-1] in pod.claims)])
+
+
 def release_pod(random: Random) -> str | None:
     if pod := pick(random, (pod for pod in model.pods.values() if pod.is_deleted and pod.has_finalizer)):
         pod.has_finalizer = False
@@ -279,6 +288,6 @@ def change_crd_version(_: Random) -> str:
 
 BASIC_STEPS = {create_dynamic_claim: 8, create_static_claim: 5, delete_claim: 2, create_pod: 14, replace_pod: 12, delete_pod: 5, release_pod: 3,
                create_owner: 4, restore_volume_object: 4}
-OTHER_STEPS = {create_rival_claim: 1, delete_owner: 2, delete_volume: 1, retain_volume: 1, retain_released_volume: 10,
+OTHER_STEPS = {abandon_claim: 2, create_rival_claim: 1, delete_owner: 2, delete_volume: 1, retain_volume: 1, retain_released_volume: 10,
                remove_volume_object: 2, change_crd_version: 2}
 DELETIONS = {delete_pod: 6, release_pod: 3, delete_claim: 3, delete_owner: 2, delete_volume: 1, retain_released_volume: 3}
