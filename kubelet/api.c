@@ -32,6 +32,18 @@ bool kubelet_api_ask(const struct kubelet_api *api, const char *method, const ch
     }
 }
 
+bool kubelet_api_delete_pod(const struct kubelet_api *api, const struct kube_object *pod, struct error **err)
+{
+    cleanup_json cJSON *options = cJSON_CreateObject();
+    json_set_str(options, "apiVersion", "v1");
+    json_set_str(options, "kind", "DeleteOptions");
+    json_set_int(options, "gracePeriodSeconds", 0);
+    json_set_str(options, "preconditions.uid", pod->uid);
+    cleanup_free char *path = kube_path_new("v1", "pods", pod->ns, pod->name, NULL);
+    cleanup_json cJSON *answer = api->request(api->userdata, "DELETE", path, NULL, options, err);
+    return answer != NULL;
+}
+
 struct cached {
     struct cached *next;
     char *path;

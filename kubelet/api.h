@@ -22,6 +22,11 @@ struct kubelet_api {
 bool kubelet_api_ask(const struct kubelet_api *api, const char *method, const char *path,
                      const cJSON *body, cJSON **answer, struct error **err);
 
+/* Removes this very pod from the API, without a grace period. Fails with 404 if it is gone, and
+ * with 409 if its name belongs to another pod. */
+bool kubelet_api_delete_pod(const struct kubelet_api *api, const struct kube_object *pod,
+                            struct error **err);
+
 struct object_cache;
 struct object_cache *object_cache_new(const struct kubelet_api *api); /* api must outlive it */
 void object_cache_free(struct object_cache *c);

@@ -89,16 +89,10 @@ static void send_pod_status(void *arg)
         }
     }
     if (ok && delete && !removed) {
-        cleanup_json cJSON *options = cJSON_CreateObject();
-        json_set_str(options, "apiVersion", "v1");
-        json_set_str(options, "kind", "DeleteOptions");
-        json_set_int(options, "gracePeriodSeconds", 0);
-        json_set_str(options, "preconditions.uid", p->uid);
-        cleanup_free char *path = kube_path_new("v1", "pods", o->ns, o->name, NULL);
-        cleanup_json cJSON *answer = k->api.request(k->api.userdata, "DELETE", path, NULL, options, &failure);
-        if (answer)
+        bool deleted = kubelet_api_delete_pod(&k->api, o, &failure);
+        if (deleted)
             step_summarize("removed the pod from the API, because nothing of it is left on the node");
-        ok = answer || gone(failure);
+        ok = deleted || gone(failure);
     }
     pthread_mutex_lock(&p->lock);
     p->status_failures = ok ? 0 : p->status_failures + 1;

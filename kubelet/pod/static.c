@@ -289,16 +289,9 @@ void static_pods_stop(struct static_pods *s)
 
 static bool delete_mirror(struct kubelet *k, const struct kube_object *mirror, struct error **err)
 {
-    cleanup_json cJSON *options = cJSON_CreateObject();
-    json_set_str(options, "apiVersion", "v1");
-    json_set_str(options, "kind", "DeleteOptions");
-    json_set_int(options, "gracePeriodSeconds", 0);
-    json_set_str(options, "preconditions.uid", mirror->uid);
-    cleanup_free char *path = kube_path_new("v1", "pods", mirror->ns, mirror->name, NULL);
     cleanup_error struct error *failure = NULL;
-    cleanup_json cJSON *answer =
-        k->api.request(k->api.userdata, "DELETE", path, NULL, options, &failure);
-    bool gone = answer || (failure && (failure->code == 404 || failure->code == 409));
+    bool gone = kubelet_api_delete_pod(&k->api, mirror, &failure) ||
+                (failure && (failure->code == 404 || failure->code == 409));
     if (!gone && failure) {
         error_move(err, failure);
         failure = NULL;
