@@ -1,3 +1,6 @@
+/* Reads and writes the records of CSI volumes: one in each pod's directory for a published volume,
+ * and one below plugins/kubernetes.io/csi for a staged volume. Nothing else knows what is mounted,
+ * so teardown and the Node's status.volumesInUse both work by listing them. */
 #include "kubelet/csi/records.h"
 #include <pthread.h>
 #include <sys/stat.h>

@@ -1,3 +1,6 @@
+/* Builds the messages of the CSI Node service from a resolved volume, and makes the calls. The
+ * messages borrow their strings from the request. Kubernetes' access modes are translated here,
+ * according to the driver's capabilities. */
 #include "kubelet/csi/requests.h"
 #include "common/base/arena.h"
 #include "common/base/mem.h"

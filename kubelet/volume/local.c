@@ -1,4 +1,5 @@
-/* Local PersistentVolumes: a directory or block device of this node.
+/* Local PersistentVolumes: a directory or block device of this node, mounted into the directory of
+ * each pod that uses it. Those mounts are also how the volume's other users are found.
  * https://kubernetes.io/docs/concepts/storage/volumes/#local */
 #include "kubelet/volume/local.h"
 #include <errno.h>

@@ -25,7 +25,3 @@ bool local_device_mount(const struct pod_volume *v, const char *path, bool is_mo
 
 /* Creates the directory of a new local-path volume. Fails if one that has existed is missing. */
 bool local_path_create(const struct pod_volume *v, const char *path, struct error **err);
-/* Appends the names of the local-path directories, for status.volumesInUse. */
-bool local_path_in_use(const struct volume_node *n, cJSON *names, struct error **err);
-/* Removes the directories of the volumes that the API shows as Released with the policy Delete. */
-void local_path_collect(const struct volume_node *n);

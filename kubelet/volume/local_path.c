@@ -1,5 +1,6 @@
 /* The directories of the provisioner skiff.dev/local-path. Each is created at its first mount, and
- * removed only when no pod has it and the API shows that its volume was given up. */
+ * is listed in the Node's status.volumesInUse for as long as it exists. It is removed only when no
+ * pod has it and the API shows that its volume was given up. */
 #include <errno.h>
 #include <stdatomic.h>
 #include <string.h>

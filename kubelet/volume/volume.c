@@ -6,7 +6,6 @@
 #include "common/api/volumes.h"
 #include "common/base/text.h"
 #include "kubelet/csi/csi.h"
-#include "kubelet/volume/local.h"
 #include "kubelet/credential/pod_certificate.h"
 #include "common/json/json.h"
 #include "common/base/log.h"

@@ -72,6 +72,10 @@ cJSON *volume_resolve(const struct volume_node *n, const cJSON *pod, const cJSON
 /* The same for v->declared, but asks the API if the pod is starting or nothing is saved. */
 cJSON *volume_resolve_for_setup(const struct pod_volume *v, struct error **err);
 bool volume_save_resolved(const struct pod_volume *v, struct error **err);
+/* Appends the names of the local-path directories, for status.volumesInUse. */
+bool local_path_in_use(const struct volume_node *n, cJSON *names, struct error **err);
+/* Removes the directories of the volumes that the API shows as Released with the policy Delete. */
+void local_path_collect(const struct volume_node *n);
 /* disks_check() and disks_remember() with the kubelet's record. */
 bool volume_check_disk(const struct volume_node *n, const char *path, struct error **err);
 void volume_remember_disk(const struct volume_node *n, const char *path);
