@@ -48,7 +48,7 @@ static const struct link {
     {EXTENDED_RESOURCE_TOLERATION, CREATE | UPDATE, extended_resources_mutate, NULL, "pods"},
     {DEFAULT_STORAGE_CLASS, CREATE, default_storage_class_mutate, NULL, "persistentvolumeclaims"},
     {STORAGE_OBJECT_IN_USE_PROTECTION, CREATE, storage_object_protection_mutate, NULL,
-     "persistentvolumeclaims,persistentvolumes"},
+     "persistentvolumeclaims,persistentvolumes,volumeattributesclasses.storage.k8s.io"},
     {OWNER_REFERENCES_PERMISSION_ENFORCEMENT, CREATE | UPDATE, NULL, owner_references_validate,
      NULL},
     {PERSISTENT_VOLUME_CLAIM_RESIZE, UPDATE, NULL, claim_resize_validate, "persistentvolumeclaims"},

@@ -124,8 +124,10 @@ static void ensure_finalizer(cJSON *object, const char *finalizer)
 bool storage_object_protection_mutate(struct admission_request *a, struct error **err)
 {
     (void)err;
-    ensure_finalizer(a->object, a->r->namespaced ? "kubernetes.io/pvc-protection"
-                                                 : "kubernetes.io/pv-protection");
+    bool is_class = strcmp(a->r->kind, "VolumeAttributesClass") == 0;
+    ensure_finalizer(a->object, is_class           ? "kubernetes.io/vac-protection"
+                                : a->r->namespaced ? "kubernetes.io/pvc-protection"
+                                                   : "kubernetes.io/pv-protection");
     return true;
 }
 

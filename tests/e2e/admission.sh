@@ -39,6 +39,8 @@ check_empty "none is a choice, too" class none
 claim named 'storageClassName: e2e-old' >/dev/null
 check_equal "and so is a name" e2e-old "$(class named)"
 check_equal "claims are protected" '["kubernetes.io/pvc-protection"]' "$(kn get pvc default -o jsonpath='{.metadata.finalizers}')"
+check_equal "so is a VolumeAttributesClass" '["kubernetes.io/vac-protection"]' "$(k create --dry-run=server -o jsonpath='{.metadata.finalizers}' -f - \
+    <<<'{"apiVersion": "storage.k8s.io/v1", "kind": "VolumeAttributesClass", "metadata": {"name": "e2e-fast"}, "driverName": "d", "parameters": {"a": "b"}}')"
 check_output "only bound claims grow" 'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims' kn patch pvc default -p '{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}'
 
 k apply -f - >/dev/null <<EOF

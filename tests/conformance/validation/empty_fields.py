@@ -24,7 +24,7 @@ KNOWN = [
     r"(Secrets|Ref|configMap|secret).name: ours '', theirs '.absent",  # removing it would change stored pod templates
     r"fileKeyRef.optional: ours '.absent",  # and so would adding this default
     # These differ in defaulting or deletion, not in how the object is written.
-    r"^(CustomResourceDefinition|VolumeAttributesClass).metadata.deletionGracePeriodSeconds",
+    r"^CustomResourceDefinition.metadata.deletionGracePeriodSeconds",
     r"^ValidatingAdmissionPolicy.status.typeChecking",
     r"dataSource.namespace: ours ''",
     r"^StorageClass.reclaimPolicy: ours 'Delete'",

@@ -86,8 +86,6 @@ def comparable(answer):
         entries = [e for e in entries if e.get("subresource") != "status"]
     if body["kind"] in GENERATION_ONLY_HERE:
         body["metadata"].pop("generation", None)
-    if body["kind"] == "VolumeAttributesClass":  # Skiff does not protect one that is in use
-        body["metadata"]["finalizers"] = [f for f in body["metadata"].get("finalizers", []) if f != "kubernetes.io/vac-protection"]
     owners = {}
     for entry in entries:  # after a write to /scale, Kubernetes may list a manager twice
         name = " ".join(filter(None, (entry.get(k) for k in ("manager", "operation", "apiVersion", "subresource"))))
