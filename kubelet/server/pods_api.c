@@ -9,6 +9,7 @@
 #include "common/base/strmap.h"
 #include "common/base/text.h"
 #include "common/json/json.h"
+#include "common/json/json_trimmed.h"
 #include "common/program/features.h"
 #include "cri-client/rpc_message.h"
 #include "kubelet/cri/rpc_server.h"
@@ -56,7 +57,8 @@ static cJSON *describe_pod(struct pod *p)
         condition_set(conditions_ensure(pod), "Ready", "False", "ContainersNotReady",
                       "Kubelet is initializing pod containers");
     pthread_mutex_unlock(&p->lock);
-    json_remove(pod, "metadata.managedFields"); /* the watch does not keep them */
+    json_remove(pod, "metadata.managedFields");              /* the watch does not keep them */
+    json_mark_trimmed(json_get(pod, "metadata"), false, ""); /* so the encoder may look for them */
     return pod;
 }
 
