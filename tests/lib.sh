@@ -1,13 +1,16 @@
 # Sourced by every test script. A script's last line is "N passed, N failed".
 #   check "what must be true" COMMAND...        passes when COMMAND succeeds; shows its output otherwise
-#   check_output "what" 'REGEX' COMMAND...      passes when COMMAND's output (both streams) matches REGEX
+#   check_output "what" 'REGEX' COMMAND...      passes when COMMAND succeeds and its output (both streams) matches REGEX
 #   check_fails "what" 'REGEX' COMMAND...       passes when COMMAND fails and its output (both streams) matches REGEX
 #   check_empty "what" COMMAND...               passes when COMMAND succeeds and prints nothing on standard output
 #   check_lacks "what" 'REGEX' COMMAND...       passes when COMMAND succeeds and no line of its standard output matches REGEX
-#   fails_with, prints_nothing, lacks           the last three as conditions, without "what": for `eventually`
+#   output_matches, fails_with, prints_nothing, lacks   the last four as conditions, without "what": for `eventually`
+#   check_equal "what" WANTED GOT               passes when the two are the same, and not empty
+#   comes_to "what" 'REGEX' COMMAND...          check_output, repeated until it passes
 #   not_found COMMAND...                        a condition: kubectl fails because the object does not exist
 #   eventually SECONDS COMMAND...               repeats COMMAND until it succeeds; false after SECONDS * PATIENCE
-#   up_to SECONDS 'REGEX' COMMAND...            prints the output of a program that goes on by itself up to the line that matches, and ends it
+#   up_to SECONDS 'REGEX' COMMAND...            prints the output of a program that goes on by itself up to the line that matches, and
+#                                               ends it; false if no such line comes
 #   finish                                      prints the sums; the script's exit status
 case ${1:-} in
 --help)
@@ -30,7 +33,19 @@ pass() {
 fail() {
     FAILED=$((FAILED + 1))
     printf '  FAIL  %s\n' "$1"
-    [ -z "${2:-}" ] || printf '%s\n' "$2" | head -n 40 | sed 's/^/        | /'
+    {
+        print_callers
+        [ -z "${2:-}" ] || awk 'NR <= 300; END {if (NR > 300) print "(and " NR - 300 " more lines)"}' <<<"$2"
+    } | sed 's/^/        | /'
+}
+
+# The file and line of the check, and of the calls that led to it.
+print_callers() {
+    local frame file
+    for ((frame = 1; frame < ${#BASH_SOURCE[@]}; frame++)); do
+        file=${BASH_SOURCE[frame]}
+        [ "$file" = "${BASH_SOURCE[0]}" ] || echo "at ${file#"$PWD/"}:${BASH_LINENO[frame - 1]}"
+    done
 }
 
 # Records what the suite is waiting for, which is reported if it misses its deadline (tests/tools/deadline.sh).
@@ -40,7 +55,7 @@ check() {
     local what=$1
     shift
     waiting_for "$@"
-    if LAST_OUTPUT=$("$@" 2>&1 </dev/null); then
+    if LAST_OUTPUT=$("${@:-no-command-was-given}" 2>&1 </dev/null); then
         pass "$what"
     else
         fail "$what" "\$ $*
@@ -52,12 +67,31 @@ $LAST_OUTPUT"
 # has_line REGEX TEXT: as grep, which need not be started for most of the thousands of short answers.
 has_line() { [[ $2 != *$'\n'* && $2 =~ $1 ]] || grep -qE -- "$1" <<<"$2"; }
 
+# Such an expression often comes from a variable that is empty by mistake.
+matches_anything() { [[ '' =~ $1 && $'\1' =~ $1 ]]; }
+
 # The conditions below say why when they are false.
+output_matches() {
+    local output status=0
+    output=$("${@:2}" 2>&1) || status=$?
+    printf '%s\n' "$output"
+    if [ $# -lt 2 ] || matches_anything "$1"; then
+        echo "(needs an expression that does not match everything, and a command)"
+    elif ! has_line "$1" "$output"; then
+        echo "(wanted: $1)"
+    elif [ $status -ne 0 ]; then
+        echo "(failed with status $status, but must succeed)"
+    else
+        return 0
+    fi
+    return 1
+}
+
 fails_with() {
     local output status=0
     output=$("${@:2}" 2>&1) || status=$?
     printf '%s\n' "$output"
-    if [ $# -lt 2 ] || [ -z "$1" ]; then
+    if [ $# -lt 2 ] || matches_anything "$1"; then
         echo "(needs the expected message and a command)"
     elif [ $status -eq 0 ]; then
         echo "(succeeded, but must fail with: $1)"
@@ -90,28 +124,17 @@ lacks() {
 
 prints_nothing() { lacks '^' "$@"; }
 
+check_output() { check "$1" output_matches "${@:2}"; }
 check_fails() { check "$1" fails_with "${@:2}"; }
 check_empty() { check "$1" prints_nothing "${@:2}"; }
 check_lacks() { check "$1" lacks "${@:2}"; }
 
-check_output() {
-    local what=$1 regex=$2
-    shift 2
-    waiting_for "$@"
-    LAST_OUTPUT=$("$@" 2>&1 </dev/null)
-    if has_line "$regex" "$LAST_OUTPUT"; then
-        pass "$what"
-    else
-        fail "$what" "\$ $*
-wanted: $regex
-$LAST_OUTPUT"
-        return 1
-    fi
-}
-
 check_equal() {
     local what=$1 wanted=$2 got=$3
-    if [ "$wanted" = "$got" ]; then
+    if [ -z "$wanted$got" ]; then
+        fail "$what" "both values are empty, as they are when two commands fail; use check_empty if that is meant"
+        return 1
+    elif [ "$wanted" = "$got" ]; then
         pass "$what"
     else
         fail "$what" "wanted: $wanted
@@ -137,12 +160,13 @@ eventually() {
 }
 
 up_to() {
-    local line
+    local line status=1
     while IFS= read -r line; do
         printf '%s\n' "$line"
-        [[ ! $line =~ $2 ]] || break
+        [[ ! $line =~ $2 ]] || { status=0 && break; }
     done < <(exec timeout $(($1 * PATIENCE)) "${@:3}" 2>&1 </dev/null)
     kill $! 2>/dev/null
+    return $status
 }
 
 # patiently COMMAND...: with as many times more time in an option --timeout=Ns.
@@ -155,14 +179,16 @@ patiently() {
     "${words[@]}"
 }
 
-# add_checks_of COMMAND...: runs another suite; its last sums count as ours, and a failure where it has none.
+# add_checks_of COMMAND...: runs another suite; its last sums count as ours, and a failure where it has none or fails without counting one.
 add_checks_of() {
-    local output ok bad
+    local output status ok bad
     output=$(mktemp)
     "$@" | tee "$output"
+    status=${PIPESTATUS[0]}
     read -r ok _ bad _ < <(tail -n 1 "$output")
     rm -f "$output"
-    [[ $ok$bad =~ ^[0-9]+$ ]] || ok=0 bad=1
+    [[ "$ok $bad" =~ ^[0-9]+\ [0-9]+$ ]] || ok=0 bad=1
+    ((status == 0 || bad > 0)) || bad=1
     PASSED=$((PASSED + ok))
     FAILED=$((FAILED + bad))
 }
@@ -172,17 +198,17 @@ finish() {
     [ "$FAILED" -eq 0 ] && [ "$PASSED" -gt 0 ]
 }
 
-# eventually_output SECONDS REGEX COMMAND...: repeats until the output matches, prints the last output.
+# eventually_output SECONDS REGEX COMMAND...: repeats until COMMAND succeeds and its output matches, and prints that output.
+# After the deadline it prints the last output and fails.
 eventually_output() {
-    local end=$((SECONDS + $1 * PATIENCE)) regex=$2 output tries=0
+    local end=$((SECONDS + $1 * PATIENCE)) regex=$2 output status tries=0
     shift 2
     waiting_for "$@"
-    until output=$("$@" 2>&1 </dev/null) && has_line "$regex" "$output"; do
-        [ $SECONDS -lt $end ] || break
+    until output=$("$@" 2>&1 </dev/null) && has_line "$regex" "$output"; status=$?; ((status == 0 || SECONDS >= end)); do
         pause $((tries++))
     done
     printf '%s\n' "$output"
+    return $status
 }
 
-# comes_to "what" 'REGEX' COMMAND...: passes when COMMAND's output matches sooner or later.
 comes_to() { check_output "$1" "$2" eventually_output 20 "${@:2}"; }

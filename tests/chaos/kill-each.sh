@@ -75,8 +75,8 @@ check "and the API is reachable again" eventually 15 k get --raw /readyz
 touch "$work/stop"
 wait $writer_pid $asker_pid
 kn get configmaps -o jsonpath='{range .items[*]}{.metadata.name}{"\n"}{end}' | sort >"$work/present"
-check_equal "no acknowledged write is lost ($(acknowledged) acknowledged, $(wc -l <"$work/refused") refused)" "" \
-    "$(sort "$work/acknowledged" | comm -23 - "$work/present" | head -n 5)"
+check_empty "no acknowledged write is lost ($(acknowledged) acknowledged, $(wc -l <"$work/refused") refused)" \
+    comm -23 <(sort "$work/acknowledged") "$work/present"
 check_equal "no container of the app was restarted or replaced" "$before" "$(containers)"
 check_equal "the Service answered each of $(wc -l <"$work/asked") requests" "200 0" "$(sort -u "$work/asked")"
 finish

@@ -41,7 +41,7 @@ check_equal "and so is a name" e2e-old "$(class named)"
 check_equal "claims are protected" '["kubernetes.io/pvc-protection"]' "$(kn get pvc default -o jsonpath='{.metadata.finalizers}')"
 check_equal "so is a VolumeAttributesClass" '["kubernetes.io/vac-protection"]' "$(k create --dry-run=server -o jsonpath='{.metadata.finalizers}' -f - \
     <<<'{"apiVersion": "storage.k8s.io/v1", "kind": "VolumeAttributesClass", "metadata": {"name": "e2e-fast"}, "driverName": "d", "parameters": {"a": "b"}}')"
-check_output "only bound claims grow" 'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims' kn patch pvc default -p '{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}'
+check_fails "only bound claims grow" 'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims' kn patch pvc default -p '{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}'
 
 k apply -f - >/dev/null <<EOF
 apiVersion: networking.k8s.io/v1
@@ -63,9 +63,9 @@ overhead: {podFixed: {cpu: 5m, memory: 1Mi}}
 scheduling: {nodeSelector: {kubernetes.io/os: linux}, tolerations: [{key: rc, operator: Exists}]}
 EOF
 run() { kn run "$1" --image=$BUSYBOX --restart=Never --overrides="{\"spec\":$2}" -- sleep 1000 2>&1; }
-check_output "no such RuntimeClass" 'pod rejected: RuntimeClass "none" not found' run rc0 '{"runtimeClassName":"none"}'
-check_output "an overhead of one's own" 'Pod Overhead set without corresponding RuntimeClass' run rc0 '{"overhead":{"cpu":"1"}}'
-check_output "a selector against the class'" 'conflict: runtimeClass.scheduling.nodeSelector' run rc0 '{"runtimeClassName":"e2e-rc","nodeSelector":{"kubernetes.io/os":"other"}}'
+check_fails "no such RuntimeClass" 'pod rejected: RuntimeClass "none" not found' run rc0 '{"runtimeClassName":"none"}'
+check_fails "an overhead of one's own" 'Pod Overhead set without corresponding RuntimeClass' run rc0 '{"overhead":{"cpu":"1"}}'
+check_fails "a selector against the class'" 'conflict: runtimeClass.scheduling.nodeSelector' run rc0 '{"runtimeClassName":"e2e-rc","nodeSelector":{"kubernetes.io/os":"other"}}'
 check_output "a pod of the class" 'created' run rc1 '{"runtimeClassName":"e2e-rc"}'
 check_equal "has its overhead, selector and tolerations" '5m linux rc' "$(kn get pod rc1 -o jsonpath='{.spec.overhead.cpu} {.spec.nodeSelector.kubernetes\.io/os} {.spec.tolerations[?(@.key=="rc")].key}')"
 
@@ -78,7 +78,7 @@ EOF
 kn run sized --image=$BUSYBOX --restart=Never --overrides='{"spec":{"containers":[{"name":"sized","image":"'$BUSYBOX'","command":["sleep","1000"],"resources":{"requests":{"cpu":"10m"},"limits":{"cpu":"100m"}}}]}}' >/dev/null
 limit() { kn patch pod sized --subresource=resize -p "{\"spec\":{\"containers\":[{\"name\":\"sized\",\"resources\":{\"limits\":{\"cpu\":\"$1\"}}}]}}" 2>&1; }
 check_output "a resize within the limits" 'patched' limit 150m
-check_output "and one beyond them" 'maximum cpu usage per Container is 200m, but limit is 300m' limit 300m
+check_fails "and one beyond them" 'maximum cpu usage per Container is 200m, but limit is 300m' limit 300m
 
 kn apply -f - >/dev/null <<EOF
 apiVersion: v1

@@ -59,16 +59,16 @@ check_equal "the API knows its holder" 'jane ["e2e-dev","system:authenticated"]'
 ask e2e-denied /CN=eve $CLIENT '[client auth]' >/dev/null
 check_output "deny" 'denied' k certificate deny e2e-denied
 check_output "it stays so" 'Denied' k get csr e2e-denied
-check_output "both is not possible" 'Approved and Denied conditions are mutually exclusive' k patch csr e2e-denied --subresource=approval --type=json -p '[{"op":"add","path":"/status/conditions/-","value":{"type":"Approved","status":"True","reason":"r"}}]'
-check_output "what was decided stays" 'may not remove a condition of type "Denied"' k patch csr e2e-denied --subresource=approval --type=merge -p '{"status":{"conditions":null}}'
+check_fails "both is not possible" 'Approved and Denied conditions are mutually exclusive' k patch csr e2e-denied --subresource=approval --type=json -p '[{"op":"add","path":"/status/conditions/-","value":{"type":"Approved","status":"True","reason":"r"}}]'
+check_fails "what was decided stays" 'may not remove a condition of type "Denied"' k patch csr e2e-denied --subresource=approval --type=merge -p '{"status":{"conditions":null}}'
 check_empty "and nothing is signed" k get csr e2e-denied -o jsonpath='{.status.certificate}'
 check_output "spec never changes" 'unchanged|no change|patched' k patch csr e2e-denied --type=merge -p '{"spec":{"signerName":"a.b/c"}}'
 check_equal "as said" $CLIENT "$(k get csr e2e-denied -o jsonpath='{.spec.signerName}')"
 
-check_output "nobody asks for the rights of all" "use of $CLIENT signer with system:masters group is not allowed" ask e2e-masters /O=system:masters/CN=eve $CLIENT '[client auth]'
+check_fails "nobody asks for the rights of all" "use of $CLIENT signer with system:masters group is not allowed" ask e2e-masters /O=system:masters/CN=eve $CLIENT '[client auth]'
 printf '%s' '{"apiVersion":"certificates.k8s.io/v1","kind":"CertificateSigningRequest","metadata":{"name":"x"},"spec":{"request":"YQ==","signerName":"a/c","usages":["fly","any","any"],"expirationSeconds":5}}' >"$WORK/bad.json"
 check_output "all that is wrong with one" '^5$' bash -c "'$KUBECTL' create -f $WORK/bad.json 2>&1 | grep -cE 'spec.request: Invalid value: \"YQ==\".*PEM block type must be CERTIFICATE REQUEST|usages.0.: Unsupported value: \"fly\"|usages.2.: Duplicate value: \"any\"|two segments|600 seconds'"
-check_output "the legacy signer is gone" 'the legacy signerName is not allowed' ask e2e-legacy /CN=x kubernetes.io/legacy-unknown '[client auth]'
+check_fails "the legacy signer is gone" 'the legacy signerName is not allowed' ask e2e-legacy /CN=x kubernetes.io/legacy-unknown '[client auth]'
 check_output "the signers' roles exist" 'approver' k get clusterrole system:certificates.k8s.io:kubelet-serving-approver
 
 # Not as members of system:nodes, which may all renew their certificates in a cluster of `skiff init`.
@@ -103,7 +103,7 @@ ask e2e-other /CN=x example.com/mine '[any]' >/dev/null
 k certificate approve e2e-other >/dev/null
 printf '{"status":{"certificate":"%s"}}' "$(base64 -w0 <$CA)" >"$WORK/status.json"
 check_output "other signers sign themselves" 'patched' k patch csr e2e-other --subresource=status --type=merge --patch-file="$WORK/status.json"
-check_output "once" 'updates may not modify existing certificate content' k patch csr e2e-other --subresource=status --type=merge -p "{\"status\":{\"certificate\":\"$(base64 -w0 <"$WORK/e2e-serving.crt")\"}}"
+check_fails "once" 'updates may not modify existing certificate content' k patch csr e2e-other --subresource=status --type=merge -p "{\"status\":{\"certificate\":\"$(base64 -w0 <"$WORK/e2e-serving.crt")\"}}"
 k create clusterrole e2e-csr --verb=get,update,patch --resource=csr,csr/status,csr/approval >/dev/null
 k create clusterrolebinding e2e-csr --clusterrole=e2e-csr --user=eve >/dev/null
 refused() { fails_with Forbidden k "$@"; }

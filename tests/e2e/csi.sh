@@ -28,7 +28,7 @@ csinode() { k get csinode worker-1 -o jsonpath="$1"; }
 ready() { kn wait "pod/$1" --for=condition=Ready --timeout=30s; }
 event() { eventually_output 15 "$3" kn describe "$1" "$2"; }
 calls() { on worker-1 grep -c "\"method\": \"$1\".*\"volumeId\": \"$2\"" "$LOG"; }
-mounts() { on worker-1 grep -c "$1" /proc/self/mounts; }
+mounts() { on worker-1 cat /proc/self/mounts; }
 volume() { # name, handle
     k apply -f - <<YAML
 apiVersion: v1
@@ -126,12 +126,12 @@ check_equal "one pod goes: it is unpublished, but stays staged" "0" "$(calls Nod
 check_equal "the other runs on" "$container" "$(kn get pod early -o jsonpath='{.status.containerStatuses[0].containerID}')"
 stop_driver -9
 kn delete pod early --wait=false >/dev/null
-check_output "while the driver is down, a pod cannot be taken down" '[1-9]' mounts 'kubernetes.io~csi'
+check_output "while the driver is down, a pod cannot be taken down" 'kubernetes.io~csi' mounts
 on worker-1 rm -f "$REGISTRY"
 start_driver
 check "it goes when the driver is back" kn wait pod/early --for=delete --timeout=30s
 check_output "unpublished and unstaged" '^[1-9]' calls NodeUnstageVolume vol-1
-check_output "no mount is left" '^0$' mounts "kubernetes.io~csi"
+check_lacks "no mount is left" 'kubernetes.io~csi' mounts
 check_output "no staging directory" '^0$' on worker-1 sh -c "find /var/lib/kubelet/plugins/kubernetes.io/csi/$DRIVER -mindepth 1 2>/dev/null | wc -l"
 
 echo "-- a volume that grows"
@@ -189,14 +189,14 @@ on worker-1 pkill -9 -x kubelet
 check "the kubelet is killed and back" eventually 15 component_restarted worker-1 kubelet "$old"
 check "its pod goes" eventually 30 kn delete pod block --ignore-not-found
 check_output "it is unpublished and unstaged" '^[1-9]' eventually_output 20 '[1-9]' calls NodeUnstageVolume vol-block
-check_output "no device is left" '^0$' mounts "vol-block\|kubernetes.io~csi/e2e-csi-block"
+check_lacks "no device is left" 'vol-block|kubernetes.io~csi/e2e-csi-block' mounts
 
 pod inline "[{name: v, csi: {driver: $DRIVER, fsType: ext4, volumeAttributes: {content: hello}}}]" 'securityContext: {fsGroup: 77}' >/dev/null
 check "a volume that is inline in its pod" ready inline
 check_output "has what its attributes say" '^hello$' kn exec inline -- cat /data/content
 check_output "and, having an fsType, belongs to the pod's fsGroup" '^77$' kn exec inline -- stat -c %g /data/content
 kn delete pod inline grow wrong --ignore-not-found >/dev/null
-check_output "and goes with it" '^0$' mounts "kubernetes.io~csi"
+check_lacks "and goes with it" 'kubernetes.io~csi' mounts
 
 echo "-- a driver that wants tokens, and to be told again"
 k patch csidriver $DRIVER --type=merge -p '{"spec":{"requiresRepublish":true,"tokenRequests":[{"audience":"vault","expirationSeconds":1200}],"fsGroupPolicy":"File"}}' >/dev/null
@@ -204,7 +204,7 @@ pod token "[{name: v, csi: {driver: $DRIVER, volumeAttributes: {content: first}}
 check "its pod runs" ready token
 check_output "with fsGroupPolicy File, fsGroup needs no fsType" '^77$' kn exec token -- stat -c %g /data/content
 told() { on worker-1 sh -c "jq -r 'select(.method==\"NodePublishVolume\" and .volumeContext[\"csi.storage.k8s.io/pod.name\"]==\"token\") | .volumeContext[\"csi.storage.k8s.io/serviceAccount.tokens\"]' $LOG"; }
-claims() { told | head -n 1 | jq -r '.vault.token' | cut -d. -f2 | tr _- /+ | base64 -d 2>/dev/null; }
+claims() { told | head -n 1 | jq -r '.vault.token | split(".")[1] | gsub("-"; "+") | gsub("_"; "/") | @base64d'; }
 check_output "the driver has a token of the pod's account for its audience" "\"aud\":\[\"vault\"\].*system:serviceaccount:$NS:default" claims
 check_output "and knows when it ends" '^20' sh -c "date -d \"\$1\" +%Y" _ "$(told | head -n 1 | jq -r .vault.expirationTimestamp)"
 check_equal "it was told once" 1 "$(told | wc -l)"
@@ -261,7 +261,7 @@ volume e2e-csi-att vol-att >/dev/null
 pod att '[{name: v, persistentVolumeClaim: {claimName: e2e-csi-att}}]' >/dev/null
 check_output "the controller asks for it" "^$DRIVER worker-1 false" eventually_output 15 worker-1 attachment '.spec.attacher + " " + .spec.nodeName + " " + (.status.attached | tostring)'
 check_output "the pod waits meanwhile" 'Pending' kn get pod att -o jsonpath='{.status.phase}'
-check_output "nothing is mounted yet" '^0$' mounts "kubernetes.io~csi"
+check_lacks "nothing is mounted yet" 'kubernetes.io~csi' mounts
 check "the attacher attaches it" attach
 check "the pod runs" ready att
 comes_to "the node has it attached" "kubernetes.io/csi/$DRIVER.vol-att" k get node worker-1 -o jsonpath='{.status.volumesAttached[*].name}'

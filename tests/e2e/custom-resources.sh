@@ -53,8 +53,8 @@ for version in 1.27 1.31 1.33 1.35 1.36; do
     check_equal "$version: and takes away" '2 ' "$(o get plant p -o jsonpath='{.spec.height} {.spec.beds}')"
     check_output "$version: apply changes nothing" "unchanged" bash -c "$(declare -f plant); plant p '{height: 2}' | '$one' -n $NS apply -f -"
     check_output "$version: server-side apply" 'serverside-applied' bash -c "$(declare -f plant); plant p '{height: 3}' | '$one' -n $NS apply --server-side -f -"
-    check_output "$version: diff" '^\+  height: 9|^\+ +height: 9' bash -c "$(declare -f plant); plant p '{height: 9}' | '$one' -n $NS diff --server-side -f -"
-    check_output "$version: an unknown field is refused" 'unknown field "spec.hight"' bash -c "$(declare -f plant); plant q '{hight: 3}' | '$one' -n $NS apply -f -"
+    check_fails "$version: diff" '^\+  height: 9|^\+ +height: 9' bash -c "$(declare -f plant); plant p '{height: 9}' | '$one' -n $NS diff --server-side -f -"
+    check_fails "$version: an unknown field is refused" 'unknown field "spec.hight"' bash -c "$(declare -f plant); plant q '{hight: 3}' | '$one' -n $NS apply -f -"
     check_output "$version: columns" '^NAME +HEIGHT' o get pl
     check_output "$version: explain" 'In centimetres' o explain plant.spec.height
     check_output "$version: edit-style patch" 'patched' o patch plant p --type=merge -p '{"spec":{"height":4}}'
@@ -63,8 +63,8 @@ for version in 1.27 1.31 1.33 1.35 1.36; do
     check "$version: wait" o wait plant p --for=jsonpath='{.spec.height}'=4 --timeout=5s
     check_output "$version: delete" 'deleted' o delete plant p
 done
-check_output "an embedded object has its own metadata" 'unknown field "spec.pot.metadata.foo"' bash -c "$(declare -f plant); plant q '{pot: {apiVersion: v1, kind: Pot, metadata: {name: x, foo: 1}, any: 2}}' | '$KUBECTL' -n $NS create --validate=strict -f -"
-check_output "and a kind" 'spec.pot.kind: Required value' bash -c "$(declare -f plant); plant q '{pot: {apiVersion: v1, metadata: {name: x}}}' | '$KUBECTL' -n $NS create -f -"
+check_fails "an embedded object has its own metadata" 'unknown field "spec.pot.metadata.foo"' bash -c "$(declare -f plant); plant q '{pot: {apiVersion: v1, kind: Pot, metadata: {name: x, foo: 1}, any: 2}}' | '$KUBECTL' -n $NS create --validate=strict -f -"
+check_fails "and a kind" 'spec.pot.kind: Required value' bash -c "$(declare -f plant); plant q '{pot: {apiVersion: v1, metadata: {name: x}}}' | '$KUBECTL' -n $NS create -f -"
 
 # Owners and owned.
 plant owner '{height: 1}' | kn apply -f - >/dev/null
@@ -100,9 +100,9 @@ kn create role gardener --verb=get,list,create --resource=plants.garden.example.
 kn create rolebinding gardener --role=gardener --serviceaccount="$NS:gardener" >/dev/null
 AS="--as=system:serviceaccount:$NS:gardener"
 check_output "a role lets in" '^yes' eventually_output 5 yes kn auth can-i create plants.garden.example.com "$AS"
-check_output "as far as it says" '^no' kn auth can-i delete plants.garden.example.com "$AS"
+check_fails "as far as it says" '^no' kn auth can-i delete plants.garden.example.com "$AS"
 comes_to "and its bearer is let in" 'created' bash -c "$(declare -f plant); plant mine '{height: 1}' | '$KUBECTL' -n $NS create $AS -f -"
-check_output "as far as that" 'forbidden: User "system:serviceaccount:e2e-custom:gardener" cannot delete resource "plants" in API group "garden.example.com" in the namespace "e2e-custom"' kn delete plant mine "$AS"
+check_fails "as far as that" 'forbidden: User "system:serviceaccount:e2e-custom:gardener" cannot delete resource "plants" in API group "garden.example.com" in the namespace "e2e-custom"' kn delete plant mine "$AS"
 
 # A version gets another name; a namespace goes.
 definition v2 | sed 's/name: v2$/&/' | k apply -f - 2>&1 | grep -q 'missing from spec.versions' && pass "a version in use cannot be left out" || fail "a version in use cannot be left out"

@@ -19,7 +19,7 @@ sql 0 'CREATE TABLE guests (who text)' >/dev/null
 sql 0 "INSERT INTO guests VALUES ('anna')" >/dev/null
 check "the replica has what is written" eventually 10 rows_are 1 anna
 check_fails "and takes no writes" 'cannot execute INSERT in a read-only transaction' sql 1 "INSERT INTO guests VALUES ('nobody')"
-check_output "nobody gets in without the password" 'password authentication failed' \
+check_fails "nobody gets in without the password" 'password authentication failed' \
     kn exec postgresql-1 -- sh -c 'PGPASSWORD=guess pg psql -h postgresql-0.postgresql -c "SELECT 1"'
 check_output "Redis takes a value" '^OK$' redis 0 set greeting hello
 check_output "its replica has it" '^hello$' eventually_output 10 '^hello$' redis 1 get greeting

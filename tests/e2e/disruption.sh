@@ -32,7 +32,7 @@ check_equal "with the budget as the cause" "DisruptionBudget: The disruption bud
 check_fails "drain does not get by" "would violate the pod's disruption budget" k drain worker-2 --ignore-daemonsets --force --delete-emptydir-data --pod-selector=app=web --timeout=2s
 
 kn create pdb second --selector=app=web --max-unavailable=1 >/dev/null
-check_output "two budgets are one too many" 'more than one PodDisruptionBudget' evict "$pod"
+check_fails "two budgets are one too many" 'more than one PodDisruptionBudget' evict "$pod"
 kn delete pdb whole second >/dev/null
 
 kn create pdb part --selector=app=web --max-unavailable=1 >/dev/null
@@ -43,7 +43,7 @@ k cordon worker-2 >/dev/null # so that no new pod becomes ready in between
 check_output "the eviction is done" '"status":"Success"' evict "$pod"
 check "the budget has no more" eventually 10 pdb_is part disruptionsAllowed 0
 other=$(kn get pods -l app=web -o json | jq -r '[.items[]|select(.metadata.deletionTimestamp==null and .spec.nodeName!=null)][0].metadata.name')
-check_output "so the next one is refused" 'violate the pod.s disruption budget' evict "$other"
+check_fails "so the next one is refused" 'violate the pod.s disruption budget' evict "$other"
 unscheduled() { kn get pods -l app=web -o json | jq -r '[.items[]|select(.spec.nodeName==null)][0].metadata.name'; }
 waiting=$(eventually_output 20 '^web-' unscheduled)
 check_output "a pod that has not begun may go" '"status":"Success"' evict "$waiting"

@@ -93,16 +93,16 @@ read -ra components < <(sed -n 's/^COMPONENTS := //p' Makefile) # build/bin has 
 for program in "${components[@]/#/build/bin/}" build/tools/host-init $(git ls-files -s deploy tests | awk '$1 == 100755 && $4 !~ /^deploy\/(services|package|node-image\/root|vm\/(init|boot))/ {print $4}'); do
     answers_help "$program" || silent="${silent:-} $program"
 done
-check_equal "--help answers in every program and script" "" "${silent:-}"
+check_empty "--help answers in every program and script" printf %s "${silent:-}"
 
 # --- what else comes as an image
 image() { skiff image "$@"; }
 check_fails "a folder that isn't there is refused" 'There is no file or folder' image ./nowhere nowhere:1 -- true
-check_output "a name that cannot be one, too" 'is not a valid image name' image "$documents_folder/clock" 'Web App' -- true
+check_fails "a name that cannot be one, too" 'is not a valid image name' image "$documents_folder/clock" 'Web App' -- true
 mkdir "$work/empty" && tar -C "$work/empty" -cf "$work/empty.tar" .
-check_output "an archive that holds no image" 'holds no image' image "$work/empty.tar"
+check_fails "an archive that holds no image" 'holds no image' image "$work/empty.tar"
 head -c 100000 "$work/saved.tar" >"$work/half.tar"
-check_output "half an archive" 'only a part of one|is missing' image "$work/half.tar"
+check_fails "half an archive" 'only a part of one|is missing' image "$work/half.tar"
 gzip -k "$work/saved.tar"
 check_output "a compressed archive under another name" '^shop:2 is on worker-1 worker-2' image "$work/saved.tar.gz" shop:2
 check_output "is docker.io's, as for everybody else" '^docker.io/library/shop:2$' on worker-2 ctr -n k8s.io images ls -q

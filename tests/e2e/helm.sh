@@ -94,7 +94,7 @@ check "the service answers" eventually 20 index_is hello
 check_equal "the hook ran" 1 "$(kn get cm shop-hook -o jsonpath='{.data.revision}')"
 check_output "status shows it" 'STATUS: deployed' h status shop
 check_output "list shows it" "shop\s+$NS\s+1\s.*deployed" h list
-check_output "a second install of the name is refused" 'cannot re-?use a name' h install shop "$chart"
+check_fails "a second install of the name is refused" 'cannot re-?use a name' h install shop "$chart"
 check "helm test runs the test's pod" h test shop --timeout=60s
 check_equal "which ends well" "Succeeded hello" "$(kn get pod shop-test -o jsonpath={.status.phase}) $(kn logs shop-test)"
 check_output "upgrade changes what changed" 'STATUS: deployed' h upgrade shop "$chart" --set greeting=goodbye,replicas=2 --wait --timeout=60s
@@ -162,7 +162,7 @@ for mode in true false; do
     check_equal "with objects of its own kinds" '4 nameless ["hay"]' "$(kn get animal "zoo-$mode" -o jsonpath='{.spec.legs} {.spec.name} {.spec.food}')"
     check_output "which are upgraded" 'STATUS: deployed' h upgrade "zoo-$mode" "$chart" --server-side=$mode --set legs=2
     check_equal "and changed" '2 ["hay"]' "$(kn get animal "zoo-$mode" -o jsonpath='{.spec.legs} {.spec.food}')"
-    check_output "what the schema forbids is refused" 'spec.legs in body should be greater than or equal to 0' h upgrade "zoo-$mode" "$chart" --server-side=$mode --set legs=-1
+    check_fails "what the schema forbids is refused" 'spec.legs in body should be greater than or equal to 0' h upgrade "zoo-$mode" "$chart" --server-side=$mode --set legs=-1
     check_output "and rolled back" 'Rollback was a success' h rollback "zoo-$mode" 1 --wait
     check_equal "to what was" 4 "$(kn get animal "zoo-$mode" -o jsonpath='{.spec.legs}')"
     check_output "uninstalled" 'uninstalled' h uninstall "zoo-$mode" --wait --timeout=60s

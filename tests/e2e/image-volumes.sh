@@ -72,9 +72,9 @@ check_output "layers are merged" '^hello new$' in_pod shows 'echo $(cat /two/dir
 check_output "subPath and subPathExpr, of folders and files" '^hello hello old$' in_pod shows 'echo $(cat /sub/file /expr/file /one-file)'
 check_output "programs run" '^it runs$' in_pod shows /two/bin/program
 for path in /one/new /two/new /sub/new /expr/new /one-file; do
-    check_output "nobody writes to $path" 'Read-only file system' in_pod shows "echo x >$path"
+    check_fails "nobody writes to $path" 'Read-only file system' in_pod shows "echo x >$path"
 done
-check_output "nor on the node" 'Read-only file system' on $HOST sh -c "touch /var/lib/kubelet/pods/$(uid_of shows)/volumes/kubernetes.io~image/one/new"
+check_fails "nor on the node" 'Read-only file system' on $HOST sh -c "touch /var/lib/kubelet/pods/$(uid_of shows)/volumes/kubernetes.io~image/one/new"
 comes_to "an event tells of the image" 'Pulled.*"skiff.local/e2e-two:1" already present' kn describe pod shows
 pod nowhere '[{name: v, image: {reference: "skiff.local/e2e-one:1"}}]' '[{name: v, mountPath: /v, subPath: none}]'
 check_output "a subPath that the image does not have" 'failed to prepare subPath for volumeMount "v"' eventually_output 15 'prepare subPath' kn describe pod nowhere

@@ -244,7 +244,7 @@ check_output "others are" '^a ' get paths.test /
 ingress thief paths.test / "" Prefix
 check_output "who comes later does not take another's host and path" 'paths.test/ is served already by the older Ingress e2e-ingress/paths' eventually_output 5 . kn get events --field-selector involvedObject.name=thief,reason=Conflict -o jsonpath='{.items[*].message}'
 kn patch ingress paths --type=merge -p '{"spec":{"ingressClassName":"other"}}' >/dev/null
-check "an Ingress of another class is not served" eventually 5 bash -c "[ \"\$(deploy/host worker-1 curl -s --resolve paths.test:80:$IP http://paths.test/foo -o /dev/null -w '%{http_code}')\" != 200 ] || deploy/host worker-1 curl -s --resolve paths.test:80:$IP http://paths.test/foo | grep -q '^a'"
+comes_to "an Ingress of another class is not served" '^a ' get paths.test /foo
 kn scale deployment a --replicas=0 >/dev/null
 check "a Service without endpoints: 503" eventually 15 bash -c "[ \"\$(deploy/host worker-1 curl -s --resolve fallback.test:80:$IP -o /dev/null -w '%{http_code}' http://fallback.test/a)\" = 503 ]"
 

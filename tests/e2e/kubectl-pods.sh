@@ -68,11 +68,11 @@ for version in "${KUBECTL_VERSIONS[@]}"; do
     check_output "logs --timestamps" '^20..-..-..T..:..:[0-9.]+Z three$' kn logs app -c main --timestamps
     check_output "logs of the first container, which kubectl names" 'Defaulted container "main" out of: main, reader' kn logs app
     comes_to "logs --all-containers --prefix" '^\[pod/app/reader\] reads' kn logs app --all-containers --prefix
-    check_output "logs by selector, too many at once" 'attempting to follow [0-9]+ log streams, but maximum allowed concurrency is 1' kn logs -l app=app --all-containers -f --max-log-requests=1
+    check_fails "logs by selector, too many at once" 'attempting to follow [0-9]+ log streams, but maximum allowed concurrency is 1' kn logs -l app=app --all-containers -f --max-log-requests=1
     check_equal "logs since a time" "one two three" "$(lines app -c main --since-time=2020-01-01T00:00:00Z)"
     nothing_since() { prints_nothing kn logs app -c main --since=1s; }
     check "logs --since" eventually 5 nothing_since
-    check_output "logs of a container that is none" 'container nope is not valid for pod app' kn logs app -c nope
+    check_fails "logs of a container that is none" 'container nope is not valid for pod app' kn logs app -c nope
     follow followed logs -f app -c reader --tail=0 --pod-running-timeout=5s
     said_and_seen() { say "now-$id" && grep -q "^now-$id$" "$WORK/followed"; }
     check "logs -f" eventually 10 said_and_seen

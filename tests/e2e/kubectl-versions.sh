@@ -60,7 +60,7 @@ for version in "${KUBECTL_VERSIONS[@]}"; do
     check_output "$v logs --timestamps" '^20..-..-..T.*Z started$' kn logs "$pod" --timestamps
     check_output "$v logs by selector" 'started' kn logs -l app=app --prefix
     check_output "$v scale" '^deployment.apps/app scaled$' kn scale deployment app --replicas=1
-    check_output "$v scale conflict" 'Expected replicas to be 7' kn scale deployment app --replicas=2 --current-replicas=7
+    check_fails "$v scale conflict" 'Expected replicas to be 7' kn scale deployment app --replicas=2 --current-replicas=7
     check_output "$v wait" 'condition met' kn wait deployment/app --for=condition=Available --timeout=30s
     check_output "$v set env" '^deployment.apps/app env updated$' kn set env deployment/app A=1
     check_output "$v rollout status after it" 'successfully rolled out' kn rollout status deployment/app --timeout=60s
@@ -79,10 +79,10 @@ for version in "${KUBECTL_VERSIONS[@]}"; do
     check_output "$v create deployment" 'deployment.apps/other created' kn create deployment other --image="$BUSYBOX" -- sleep 1000
     check_output "$v auth can-i" '^yes$' k auth can-i create pods
     check_output "$v explain" 'KIND: +Pod' k explain pod.spec.containers
-    check_output "$v unknown field is an error" 'unknown field "spec.replicass"' bash -c "sed s/replicas:/replicass:/ '${TMPDIR:-/tmp}/skiff-app.yaml' | '$KUBECTL' -n '$NS' apply -f -"
+    check_fails "$v unknown field is an error" 'unknown field "spec.replicass"' bash -c "sed s/replicas:/replicass:/ '${TMPDIR:-/tmp}/skiff-app.yaml' | '$KUBECTL' -n '$NS' apply -f -"
     check_output "$v events" 'Scheduled' kn get events
     check_output "$v delete" 'deployment.apps "app" deleted' kn delete deployment app
-    check_output "$v delete -f a missing thing" 'NotFound' kn delete -f "${TMPDIR:-/tmp}/skiff-app.yaml"
+    check_fails "$v delete -f a missing thing" 'NotFound' kn delete -f "${TMPDIR:-/tmp}/skiff-app.yaml"
     check_output "$v delete --all" 'deleted' kn delete configmap,secret,svc,deployment --all
     k delete ns "$NS" --wait=false >/dev/null
 done

@@ -61,7 +61,7 @@ check_output "--timestamps" '^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z line 3005,' k
 check_equal "--limit-bytes" "line" "$(kn logs talker --limit-bytes=4)"
 check_equal "--since: long ago there is more than nothing" 1 "$(($(kn logs talker --since=1h | wc -l) > 0))"
 check_empty "--since-time in the future" kn logs talker --since-time=2099-01-01T00:00:00Z
-check_output "no previous container" 'previous terminated container "main" in pod "talker" not found' kn logs talker --previous
+check_fails "no previous container" 'previous terminated container "main" in pod "talker" not found' kn logs talker --previous
 
 # --- images
 check_output "status.images tells of them" 'skiff.local/garbage:1' eventually_output 15 'garbage:1' k get node $HOST -o jsonpath='{.status.images[*].names}'

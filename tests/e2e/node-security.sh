@@ -65,7 +65,7 @@ check_output "supplementalGroups, fsGroup" '(^| )3456 .*4567|(^| )4567 .*3456' i
 check_equal "fsGroup owns volumes, and new files in them" "3456 3456" "$(in_pod user 'echo $(stat -c %g /d) $(stat -c %g /d/file)')"
 check_equal "projected files can be read by the group" "3456" "$(in_pod user 'stat -L -c %g /s/name')"
 check_equal "the container's user is preferred to the pod's" 99 "$(in_pod override 'id -u')"
-check_output "readOnlyRootFilesystem" 'Read-only file system' in_pod override 'echo >/x'
+check_fails "readOnlyRootFilesystem" 'Read-only file system' in_pod override 'echo >/x'
 check_equal "allowPrivilegeEscalation: false" 1 "$(status_line override NoNewPrivs)"
 check_equal "dropped and added capabilities (bounding set)" "0000000000000400" "$(status_line override CapBnd)"
 check_equal "the runtime's own set" "00000000a80425fb" "$(status_line plain CapBnd)"
@@ -76,7 +76,7 @@ check_equal "privileged has all capabilities that the node has" "$(on $HOST awk 
 check_output "runAsNonRoot with an image that runs as root" '^container has runAsNonRoot and image will run as root \(pod: "root_e2e-node-security\([0-9a-f-]+\)", container: main\)$' eventually_output 10 runAsNonRoot field root '{.status.containerStatuses[0].state.waiting.message}'
 check_equal "is CreateContainerConfigError" CreateContainerConfigError "$(field root '{.status.containerStatuses[0].state.waiting.reason}')"
 check_output "runAsNonRoot with runAsUser 0" "^container's runAsUser breaks non-root policy " eventually_output 10 non-root field zero '{.status.containerStatuses[0].state.waiting.message}'
-check_output "seccomp Localhost" 'Operation not permitted' in_pod filtered 'mkdir /tmp/x'
+check_fails "seccomp Localhost" 'Operation not permitted' in_pod filtered 'mkdir /tmp/x'
 check_equal "seccomp RuntimeDefault" 2 "$(status_line default-profile Seccomp)"
 check_output "a seccomp profile that is not there" 'none.json' eventually_output 10 none.json field missing-profile '{.status.containerStatuses[0].state.waiting.message}'
 check_equal "a safe sysctl" 99 "$(in_pod sysctl 'cat /proc/sys/net/ipv4/ip_unprivileged_port_start')"

@@ -74,7 +74,7 @@ check_output "as a table" '^busy +[0-9]+n +[0-9]+Ki +[0-9.]+s' kn get pods.metri
 for version in v1 v1beta1; do
     check_output "in $version" "^metrics.k8s.io/$version [0-9]+Ki$" kn get "pods.$version.metrics.k8s.io" busy -o jsonpath='{.apiVersion} {.containers[0].usage.memory}'
 done
-check_output "one that does not exist" 'podmetrics.metrics.k8s.io "e2e-node-stats/nobody" not found' kn get pods.metrics.k8s.io nobody
+check_fails "one that does not exist" 'podmetrics.metrics.k8s.io "e2e-node-stats/nobody" not found' kn get pods.metrics.k8s.io nobody
 check_output "discovery" 'NodeMetrics' k api-resources --api-group=metrics.k8s.io
 kn create serviceaccount viewer >/dev/null
 kn create rolebinding viewer --clusterrole=view --serviceaccount="$NS:viewer" >/dev/null

@@ -47,7 +47,7 @@ kn delete deployment early --wait >/dev/null
 check "and the first one goes" eventually 30 prints_nothing kn get pods -l app=early -o name
 kubelet=$(component_pid worker-1 kubelet)
 check "Restore" typed "Restore the sandbox"
-check_output "the first is back in the API" 'early' kn get deployment early
+check_output "the first is back in the API" '^deployment.apps/early$' kn get deployment early -o name
 check "its pods run again" eventually 60 kn wait pods -l app=early --for=condition=Ready --timeout=1s
 check "its Service leads to them, by each worker" eventually 30 bash -c "for w in worker-1 worker-2; do deploy/host \$w curl -sf --max-time 3 http://$(bracketed "$ip")/cgi-bin/who || exit 1; done"
 check "the API does not know the later one" not_found k get ns e2e-late

@@ -53,12 +53,12 @@ check_output "a pod's first port" '"url":"/a/b\?c=d%2Fe"' eventually_output 10 u
 check_output "a pod's port by number" '"method":"GET"' raw "$BASE/pods/http:echo:8080/proxy/"
 check_output "a service's port by number" '"url":"/x/"' eventually_output 10 url raw "$BASE/services/echo:80/proxy/x/"
 check_output "a service's port by name" '"url":"/"' raw "$BASE/services/echo:web/proxy/"
-check_output "a port that the service does not have" 'no service port 81 found for service "echo"' raw "$BASE/services/echo:81/proxy/"
-check_output "a name that it does not have" 'no endpoints available for service "echo:other"' raw "$BASE/services/echo:other/proxy/"
-check_output "nobody listens there" 'error trying to reach service' raw "$BASE/pods/echo:8081/proxy/"
-check_output "no such pod" 'pods "none" not found' raw "$BASE/pods/none/proxy/"
+check_fails "a port that the service does not have" 'no service port 81 found for service "echo"' raw "$BASE/services/echo:81/proxy/"
+check_fails "a name that it does not have" 'no endpoints available for service "echo:other"' raw "$BASE/services/echo:other/proxy/"
+check_fails "nobody listens there" 'error trying to reach service' raw "$BASE/pods/echo:8081/proxy/"
+check_fails "no such pod" 'pods "none" not found' raw "$BASE/pods/none/proxy/"
 check_equal "a page's links lead through the proxy again" "<a href=\"$BASE/services/echo:web/proxy/x\">y</a><a href=\"z\">" "$(raw "$BASE/services/echo:web/proxy/page")"
-check_output "the server hangs up" 'error trying to reach service' raw "$BASE/pods/echo/proxy/cut"
+check_fails "the server hangs up" 'error trying to reach service' raw "$BASE/pods/echo/proxy/cut"
 check_output "a kubelet" 'ok' raw /api/v1/nodes/worker-1/proxy/healthz
 check_output "the same by its port" 'ok' raw /api/v1/nodes/worker-1:10250/proxy/healthz
 
@@ -81,5 +81,5 @@ curl -sN --http1.1 --max-time $((8 * PATIENCE)) -H 'Connection: Upgrade' -H 'Upg
 comes_to "a WebSocket" '^/ws$' tail -c 3 "$WORK/frames"
 kill $! 2>/dev/null
 check_equal "who may not, does not" "no" "$(k auth can-i get pods/proxy --as=somebody -n "$NS" 2>/dev/null)"
-check_output "403 for him" 'cannot get resource "pods/proxy"' k get --raw "$BASE/pods/echo/proxy/" --as=somebody
+check_fails "403 for him" 'cannot get resource "pods/proxy"' k get --raw "$BASE/pods/echo/proxy/" --as=somebody
 finish

@@ -107,7 +107,7 @@ IP=$(service_ip lb)
 check "internalTrafficPolicy Local on one node" eventually 5 only worker-1 "$IP" one
 check "and on the other" eventually 5 only worker-2 "$IP" two
 kn patch svc lb -p '{"spec":{"internalTrafficPolicy":"Cluster","trafficDistribution":"PreferSameNode"}}' >/dev/null
-check_output "an unknown trafficDistribution is refused" 'Unsupported value: "PreferMine"' kn patch svc lb -p '{"spec":{"trafficDistribution":"PreferMine"}}'
+check_fails "an unknown trafficDistribution is refused" 'Unsupported value: "PreferMine"' kn patch svc lb -p '{"spec":{"trafficDistribution":"PreferMine"}}'
 check "trafficDistribution PreferSameNode" eventually 5 only worker-1 "$IP" one
 check "on the other node too" eventually 5 only worker-2 "$IP" two
 for node in worker-1 worker-2; do k label node $node topology.kubernetes.io/zone=zone-$node --overwrite >/dev/null; done
@@ -230,7 +230,7 @@ k delete ipaddress 10.97.0.5 >/dev/null
 check "an IPAddress that somebody deletes comes back" eventually 10 k get ipaddress 10.97.0.5
 k delete servicecidr e2e-more --wait=false >/dev/null
 check_output "the range stays while it is needed" 'still IPAddresses referencing the ServiceCIDR' eventually_output 10 IPAddresses k get servicecidr e2e-more -o jsonpath='{.status.conditions[0].message}'
-check_output "and gives out no more" 'the provided network does not match the current range' kn create service clusterip late --clusterip=10.97.0.6 --tcp=80
+check_fails "and gives out no more" 'the provided network does not match the current range' kn create service clusterip late --clusterip=10.97.0.6 --tcp=80
 kn delete svc more >/dev/null
 check "then it goes" k wait servicecidr/e2e-more --for=delete --timeout=30s
 

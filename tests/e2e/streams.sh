@@ -132,7 +132,7 @@ for version in 1.27 1.33 1.36; do
     check_equal "stdout alone" out "$(kn exec one -- sh -c 'echo out; echo err >&2' 2>/dev/null)"
     check_equal "stderr alone" err "$(kn exec one -- sh -c 'echo out; echo err >&2' 2>&1 >/dev/null)"
     check_equal "the exit code" 3 "$(status_of kn exec one -- sh -c 'exit 3')"
-    check_output "and what kubectl says of it" 'command terminated with exit code 3' kn exec one -- sh -c 'exit 3'
+    check_fails "and what kubectl says of it" 'command terminated with exit code 3' kn exec one -- sh -c 'exit 3'
     check_equal "stdin" hi "$(echo hi | timeout 40 "$KUBECTL" -n "$NS" exec -i one -- cat)"
     check_equal "1 MB there and back" "$(sha256sum <"$WORK/data")" \
         "$(timeout 60 "$KUBECTL" -n "$NS" exec -i one -- cat <"$WORK/data" | sha256sum)"
@@ -161,11 +161,11 @@ for version in 1.27 1.33 1.36; do
         (eventually 15 grep -q waits "$WORK/printed"; kn exec soon-$port -- touch /go) &
         check_output "attach, too" 'Protocol: v5.channel.k8s.io' over_websocket attach soon-$port
     fi
-    check_output "command not there" 'executable file.* not found|no such file' kn exec one -- no-such-command
-    check_output "no such container" 'container nope is not valid for pod two' kn exec two -c nope -- true
-    check_output "a completed pod" 'completed pod; current phase is Succeeded' kn exec done -- true
-    check_output "a pod without a node" 'pod nowhere does not have a host assigned' kn exec nowhere -- true
-    check_output "no such pod" 'pods "absent" not found' kn exec absent -- true
+    check_fails "command not there" 'executable file.* not found|no such file' kn exec one -- no-such-command
+    check_fails "no such container" 'container nope is not valid for pod two' kn exec two -c nope -- true
+    check_fails "a completed pod" 'completed pod; current phase is Succeeded' kn exec done -- true
+    check_fails "a pod without a node" 'pod nowhere does not have a host assigned' kn exec nowhere -- true
+    check_fails "no such pod" 'pods "absent" not found' kn exec absent -- true
     check "port-forward to a pod" forward $port pod/one $port:8080
     if [ $version != 1.27 ]; then
         check_output "over a WebSocket" 'SPDY/3.1\+portforward.k8s.io' websocket_forward $((port + 2))
@@ -179,8 +179,8 @@ for version in 1.27 1.33 1.36; do
 done
 
 echo "-- the API itself"
-check_output "no upgrade asked for" 'Upgrade request required' k get --raw "/api/v1/namespaces/$NS/pods/one/exec?command=true"
-check_output "which container is a must" 'a container name must be specified for pod two, choose one of: \[first second\]' \
+check_fails "no upgrade asked for" 'Upgrade request required' k get --raw "/api/v1/namespaces/$NS/pods/one/exec?command=true"
+check_fails "which container is a must" 'a container name must be specified for pod two, choose one of: \[first second\]' \
     k get --raw "/api/v1/namespaces/$NS/pods/two/exec?command=true"
 check_output "discovery" '"name": *"pods/exec".*"kind": *"PodExecOptions"' \
     sh -c "$KUBECTL --kubeconfig $KUBECONFIG get --raw /api/v1 | tr '{' '\n'"
@@ -200,10 +200,10 @@ open_websocket() { # path
 of_pod=namespaces/$NS/pods/one/portforward of_kubelet=nodes/$(kn get pod one -o 'jsonpath={.spec.nodeName}')/proxy/portForward/$NS/one
 comes_to "port-forward takes a list of ports" '^HTTP/1.1 101' open_websocket "$of_pod?ports=80,81&ports=82"
 check_output "also the kubelet, as Kubernetes' apiserver sends it" '^HTTP/1.1 101' open_websocket "$of_kubelet?port=80,81"
-check_output "which refuses an invalid one" 'unable to parse .*80,x.* as a port' open_websocket "$of_kubelet?port=80,x"
-check_output "port 0 is refused" 'port "0" must be > 0' open_websocket "$of_pod?ports=80,0"
-check_output "a WebSocket needs a port" 'query parameter "port" is required' open_websocket "$of_pod"
-check_output "too many ports are refused, not dropped" 'at most 128 ports' open_websocket "$of_pod?ports=$(seq -s, 129)"
+check_fails "which refuses an invalid one" 'unable to parse .*80,x.* as a port' open_websocket "$of_kubelet?port=80,x"
+check_fails "port 0 is refused" 'port "0" must be > 0' open_websocket "$of_pod?ports=80,0"
+check_fails "a WebSocket needs a port" 'query parameter "port" is required' open_websocket "$of_pod"
+check_fails "too many ports are refused, not dropped" 'at most 128 ports' open_websocket "$of_pod?ports=$(seq -s, 129)"
 k delete clusterrolebinding "$NS" >/dev/null
 
 echo "-- nothing stays behind"

@@ -93,7 +93,7 @@ pod taker '[{name: h, hostPath: {path: /var/lib/skiff/e2e-types}}]' '    command
     volumeMounts: [{name: h, mountPath: /h, mountPropagation: HostToContainer, readOnly: true}]' 'nodeName: worker-1' >/dev/null
 check "pods with mount propagation" ready taker
 check_output "a mount in one is seen in the other" '^seen$' eventually_output 30 '^seen$' kn exec taker -- cat /h/sub/x
-check_output "read-only stays so" 'Read-only file system' in_pod taker 'touch /h/y'
+check_fails "read-only stays so" 'Read-only file system' in_pod taker 'touch /h/y'
 kn delete pod maker taker >/dev/null
 
 # --- the default class: a directory on the node of the first pod ---

@@ -93,26 +93,26 @@ check_equal "who wants to hear of later changes is asked again" "2 yes" "$(label
 unhook
 
 hook Validating deny 'configmaps, pods, pods/exec, pods/eviction, pods/binding, deployments/scale' '"*"'
-check_output "a refusal, with who, what and why" 'admission webhook "deny.e2e.skiff.dev" denied the request: .* may not CREATE configmaps three' config three
-check_output "of a change" 'may not UPDATE configmaps one' kn label cm one a=b
+check_fails "a refusal, with who, what and why" 'admission webhook "deny.e2e.skiff.dev" denied the request: .* may not CREATE configmaps three' config three
+check_fails "of a change" 'may not UPDATE configmaps one' kn label cm one a=b
 echo "{apiVersion: v1, kind: ConfigMap, metadata: {name: one}, data: {a: b}}" >"$WORK/one.yaml"
-check_output "of an applied one" 'may not UPDATE configmaps one' kn apply --server-side -f "$WORK/one.yaml"
-check_output "of a deletion" 'may not DELETE configmaps one' kn delete cm one
+check_fails "of an applied one" 'may not UPDATE configmaps one' kn apply --server-side -f "$WORK/one.yaml"
+check_fails "of a deletion" 'may not DELETE configmaps one' kn delete cm one
 check_equal "whose object is the old one" "null one DeleteOptions" "$(last deny '.request | [.object, .oldObject.metadata.name, .options.kind] | map(tostring) | join(" ")')"
-check_output "of a collection's" 'may not DELETE configmaps' kn delete cm --all
-check_output "of a connection" 'may not CONNECT pods/exec hooks' kn exec hooks -- true
+check_fails "of a collection's" 'may not DELETE configmaps' kn delete cm --all
+check_fails "of a connection" 'may not CONNECT pods/exec hooks' kn exec hooks -- true
 check_equal "with its options" 'PodExecOptions ["true"] true' "$(last deny '.request.object | [.kind, (.command | tostring), (.stdout | tostring)] | join(" ")')"
 echo '{"kind":"Eviction","apiVersion":"policy/v1","metadata":{"name":"hooks"}}' >"$WORK/eviction.json"
-check_output "of an eviction" 'may not CREATE pods/eviction hooks' k create --raw "/api/v1/namespaces/$NS/pods/hooks/eviction" -f "$WORK/eviction.json"
+check_fails "of an eviction" 'may not CREATE pods/eviction hooks' k create --raw "/api/v1/namespaces/$NS/pods/hooks/eviction" -f "$WORK/eviction.json"
 kn create deployment sized --image="$BUSYBOX" --replicas=0 >/dev/null
-check_output "of a scale" 'may not UPDATE deployments/scale sized' kn scale deploy sized --replicas=1
+check_fails "of a scale" 'may not UPDATE deployments/scale sized' kn scale deploy sized --replicas=1
 check_equal "which is seen as such" "autoscaling/v1 Scale 0 1" "$(last deny '.request | [.object.apiVersion, .object.kind, (.oldObject.spec.replicas // 0 | tostring), (.object.spec.replicas | tostring)] | join(" ")')"
 unhook
 hook Validating reason configmaps CREATE
-check_output "with a code and a reason" 'admission webhook "reason.e2e.skiff.dev" denied the request: come back later' config three
+check_fails "with a code and a reason" 'admission webhook "reason.e2e.skiff.dev" denied the request: come back later' config three
 unhook
 hook Validating silent configmaps CREATE
-check_output "without a word" 'admission webhook "silent.e2e.skiff.dev" denied the request without explanation' config three
+check_fails "without a word" 'admission webhook "silent.e2e.skiff.dev" denied the request without explanation' config three
 unhook
 hook Validating warn configmaps CREATE
 check_output "warnings reach the client" 'Warning: mind the gap' config three
@@ -128,30 +128,30 @@ unhook
 # --- what is no answer ---
 try() { # PATH, what is wanted, kind, seconds
     hook "${3:-Validating}" "$1" configmaps CREATE "timeoutSeconds: ${4:-30}"
-    check_output "$1" "$2" config "$1"
+    "${outcome:-check_fails}" "$1" "$2" config "$1"
     unhook
 }
 failed='failed calling webhook "[a-z]*.e2e.skiff.dev": '
 try hang "$failed"'failed to call webhook: Post "https://hooks.*\.svc:443/hang\?timeout=1s": context deadline exceeded' Validating 1
 try die "$failed"'failed to call webhook: Post .*: EOF'
 try cut "$failed"'failed to call webhook: Post .*: unexpected EOF'
-try unframed 'configmap/unframed created'
+outcome=check_output try unframed 'configmap/unframed created'
 try error "$failed"'failed to call webhook: an error on the server \("it does not work today"\) has prevented the request from succeeding'
 try page "$failed"'failed to call webhook: .*invalid character .<. looking for beginning of value'
 try empty "$failed"'failed to call webhook: 0-length response'
 try lie "$failed"'received invalid webhook response: expected response.uid='
 try huge "$failed"'failed to call webhook: .*the answer is longer than'
-try warnings '^Warning: 0 0 0 '
+outcome=check_output try warnings '^Warning: 0 0 0 '
 try impossible 'replace operation does not apply: doc is missing path: /metadata/labels/missing: missing value' Mutating
 try wrongtype 'cannot unmarshal string into Go struct field ConfigMap.data of type map' Mutating
 hook Validating error configmaps CREATE 'failurePolicy: Ignore'
 check_output "a failure may be ignored" 'configmap/ignored created' config ignored
 unhook
 SERVICE=nobody hook Validating allow configmaps CREATE
-check_output "nobody behind the Service" "$failed"'failed to call webhook: Post .*: dial tcp (10[0-9.]*|.fd00[0-9a-f:]*.):443: connect: connection refused' config refused
+check_fails "nobody behind the Service" "$failed"'failed to call webhook: Post .*: dial tcp (10[0-9.]*|.fd00[0-9a-f:]*.):443: connect: connection refused' config refused
 unhook
 SERVICE=missing hook Validating allow configmaps CREATE
-check_output "no Service" "$failed"'failed to call webhook: Post .*: service "missing" not found' config refused
+check_fails "no Service" "$failed"'failed to call webhook: Post .*: service "missing" not found' config refused
 unhook
 
 # --- nobody else waits ---
@@ -208,10 +208,10 @@ kn get roads.v2.e2e.skiff.dev -o yaml >"$WORK/all.yaml"
 kn replace -f "$WORK/all.yaml" >/dev/null
 check_equal "until it is written again" "v2 v2" "$(versions)"
 define refuse v2
-check_output "a webhook that refuses" 'conversion webhook for e2e.skiff.dev/v2, Kind=Road failed: no way' kn get roads.v1.e2e.skiff.dev old
+check_fails "a webhook that refuses" 'conversion webhook for e2e.skiff.dev/v2, Kind=Road failed: no way' kn get roads.v1.e2e.skiff.dev old
 check_equal "what needs none is there" '{"host":"a","port":"3"}' "$(shown v2 old)"
 define rename v2
-check_output "one that does mischief" 'returned invalid converted object at index 0: must have the same name: old != another' kn get roads.v1.e2e.skiff.dev old
+check_fails "one that does mischief" 'returned invalid converted object at index 0: must have the same name: old != another' kn get roads.v1.e2e.skiff.dev old
 k delete crd roads.e2e.skiff.dev >/dev/null
 
 # --- a webhook that refuses everything can be taken away again ---

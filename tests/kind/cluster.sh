@@ -11,11 +11,7 @@ corefile() { system get configmap coredns -o 'jsonpath={.data.Corefile}'; }
 address_of() { docker inspect --format '{{.NetworkSettings.Networks.kind.IPAddress}}' "$1"; }
 
 # prints REGEX COMMAND...: waits until the command's output matches.
-prints() {
-    local output
-    output=$(eventually_output 15 "$@")
-    has_line "$1" "$output" || { printf 'wanted: %s\n%s\n' "$1" "$output" && return 1; }
-}
+prints() { eventually 15 output_matches "$@"; }
 
 await() { kubectl wait --timeout=$((20 * PATIENCE))s "$@"; }
 

@@ -44,7 +44,7 @@ create() {
     kind create cluster --image skiff.invalid/node --name "$1" --config "$WORK/$1.yaml" ${DEBUG:+--retain} "${@:3}"
 }
 delete() { [[ -n ${DEBUG:-} && $FAILED -gt 0 ]] || check "kind delete cluster --name $1" kind delete cluster --name "$1"; }
-ready_nodes() { kubectl --request-timeout=20s get nodes --no-headers | awk '$2 == "Ready"' | wc -l; }
+ready_nodes() { kubectl --request-timeout=20s get nodes --no-headers | awk '$2 == "Ready" {n++} END {print n + 0; exit !NR}'; }
 fetch() { curl -sS --max-time $((5 * PATIENCE)) "$@"; }
 rolled_out() { kubectl rollout status --timeout=$((60 * PATIENCE))s "$@"; }
 

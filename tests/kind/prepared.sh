@@ -72,7 +72,7 @@ check_pulled_images() { # container, its original
 
 save_image() { docker exec "$1" skiff backup --image $PREPARED | docker load; }
 read_row() { docker exec "$1" kubectl exec client -- timeout 5 wget -qO- http://db/row; }
-paused_tasks() { docker exec "$1" ctr --namespace k8s.io tasks list | grep -c PAUSED; }
+paused_tasks() { docker exec "$1" ctr --namespace k8s.io tasks list | awk '/PAUSED/ {n++} END {print n + 0; exit !NR}'; }
 
 # replace_program CONTAINER NAME SCRIPT: the script runs before each call of that program, until restore_program.
 replace_program() { docker exec -i "$1" install /dev/stdin "/usr/local/bin/$2" <<<$'#!/bin/bash\n'"$3; exec /usr/bin/$2 \"\$@\""; }

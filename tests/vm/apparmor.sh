@@ -22,7 +22,7 @@ DEFAULT_PROFILE=cri-containerd.apparmor.d
 step_boot() {
     choose_qemu
     switch_on node || return
-    comes_to "the machine boots" '^(running|degraded)' has_booted node || return
+    check "the machine boots" eventually 20 is_running_or_degraded node || return
     check_output "it has profiles for both runtimes" '^2$' on node "grep -cE '^(crun|runc) ' /sys/kernel/security/apparmor/profiles"
 }
 

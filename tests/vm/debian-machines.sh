@@ -52,6 +52,7 @@ on() {
 }
 copy_to() { on "$1" "cat >$3" <"$2"; } # name, file, path there
 has_booted() { on "$1" systemctl is-system-running --wait; }
+is_running_or_degraded() { has_booted "$1" | grep -E '^(running|degraded)'; }
 install_package() { copy_to "$1" "$2" /tmp/skiff.deb && on "$1" DEBIAN_FRONTEND=noninteractive apt-get install -y /tmp/skiff.deb; }
 import_image() { on "$1" ctr --address /run/skiff/containerd/containerd.sock --namespace k8s.io images import - <"$2"; }
 fetch_kubeconfig() { on "$1" skiff kubeconfig >"$KUBECONFIG"; }

@@ -30,7 +30,7 @@ restore_modules() { on laptop "for name in $*; do file=\$(find /lib/modules -nam
 step_boot() {
     choose_qemu
     switch_on laptop || return
-    comes_to "the machine boots" '^(running|degraded)' has_booted laptop || return
+    check "the machine boots" eventually 20 is_running_or_degraded laptop || return
     check "it loses four modules" remove_modules nft_numgen nft_fib_ipv4 nft_fib_ipv6 br_netfilter || return
     check_fails "so that nftables refuses numgen" 'No such file' on laptop "nft --check 'table ip t { chain c { numgen random mod 2 == 0; }; }'"
     patient_settings | on laptop 'cat >/tmp/skiff.yaml; ip address add 2001:db8::10/64 dev eth0 nodad; iptables -P FORWARD ACCEPT'

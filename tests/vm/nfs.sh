@@ -43,7 +43,7 @@ cut_off() { on node "nft 'add table ip outage; add chain ip outage in { type fil
 step_boot() {
     choose_qemu
     switch_on node || return
-    comes_to "the machine boots" '^(running|degraded)' has_booted node || return
+    check "the machine boots" eventually 20 is_running_or_degraded node || return
     check "it exports two directories" on node "mkdir -m 777 /srv/media /srv/old && echo film | tee /srv/{media,old}/film &&
         echo '$NAS nas.example.com' >>/etc/hosts && printf '/srv/%s 127.0.0.0/8(rw,no_subtree_check)\n' media old >/etc/exports && exportfs -r" || return
     copy_to node "$PACKAGE" /tmp/skiff.deb

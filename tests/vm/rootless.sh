@@ -43,7 +43,7 @@ step_boot() {
     choose_qemu
     switch_on laptop || return
     start_servers
-    comes_to "the machine boots" '^(running|degraded)' has_booted laptop || return
+    check "the machine boots" eventually 20 is_running_or_degraded laptop || return
     check "it has an ordinary user, and no engine that runs as root" on laptop 'systemctl disable --now docker.socket docker containerd &&
         nft flush ruleset && useradd -m -s /bin/bash ada && cp -r .ssh ~ada/ && chown -R ada: ~ada && loginctl enable-linger ada' || return
     download build/kind/trixie/usr/bin/kind /usr/local/bin/kind && download build/images/busybox.tar /srv/busybox.tar

@@ -32,7 +32,7 @@ hand_over_to_network_manager() {
 step_boot() {
     choose_qemu
     switch_on laptop || return
-    comes_to "the machine boots" '^(running|degraded)' has_booted laptop || return
+    check "the machine boots" eventually 20 is_running_or_degraded laptop || return
     check "NetworkManager manages its network" hand_over_to_network_manager || return
     check_output "it has cgroup v2" cgroup2fs as_root 'stat -fc %T /sys/fs/cgroup'
     check "and AppArmor" as_root aa-enabled

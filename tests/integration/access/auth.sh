@@ -25,7 +25,7 @@ check_output "default roles are objects" '^cluster-admin$' k get clusterrole clu
 check_equal "... with their label and annotation" "rbac-defaults true" "$(k get clusterrole system:kube-scheduler -o json | jq -r '[.metadata.labels["kubernetes.io/bootstrapping"],.metadata.annotations["rbac.authorization.kubernetes.io/autoupdate"]]|join(" ")')"
 check_output "... and bindings" 'system:kube-scheduler +ClusterRole/system:kube-scheduler' k get clusterrolebinding system:kube-scheduler -o wide
 check_output "a component is what its role says" '^yes$' may create pods --subresource=binding --as system:kube-scheduler
-check_output "... and no more" '^no$' may create deployments.apps --as system:kube-scheduler
+check_fails "... and no more" '^no$' may create deployments.apps --as system:kube-scheduler
 anonymous() { curl -sS --cacert "$work/cp/pki/ca.crt" -A test -w ' %{http_code}' "$API$1"; }
 check_output "anonymous may see the version" ' 200$' anonymous /version
 check_output "anonymous may not list pods" 'User \\"system:anonymous\\" cannot list resource \\"pods\\".* 403$' anonymous /api/v1/pods
@@ -35,12 +35,12 @@ k create namespace team >/dev/null
 check "create a Role" k create role reader --verb=get,list --resource=pods -n team
 check "create a RoleBinding" k create rolebinding jane-reads --role=reader --user=jane -n team
 check "a binding counts at once" eventually 5 may_now list pods -n team --as jane
-check_output "in its namespace only" '^no$' may list pods -n default --as jane
-check_output "for its resources only" '^no$' may list secrets -n team --as jane
+check_fails "in its namespace only" '^no$' may list pods -n default --as jane
+check_fails "for its resources only" '^no$' may list secrets -n team --as jane
 check_output "what kubectl get shows" 'Role/reader +[0-9ms]+ +jane' k get rolebinding jane-reads -n team -o wide
 check "through the other apiserver too" eventually 5 may_now list pods -n team --as jane --server "$API2"
 check_output "jane reads" 'No resources found' as jane get pods -n team
-check_output "jane does not delete" 'pods "x" is forbidden: User "jane" cannot delete resource "pods" in API group "" in the namespace "team"' as jane delete pod x -n team
+check_fails "jane does not delete" 'pods "x" is forbidden: User "jane" cannot delete resource "pods" in API group "" in the namespace "team"' as jane delete pod x -n team
 k delete rolebinding jane-reads -n team >/dev/null
 check "without the binding it is over" eventually 5 may_no_more list pods -n team --as jane
 check "a ClusterRoleBinding gives everywhere" k create clusterrolebinding devs --clusterrole=system:kube-dns --group=devs
@@ -48,42 +48,42 @@ check "... by group" eventually 5 may_now list services -n default --as joe --as
 check_output "resource names limit" 'created' k create role one --verb=get --resource=configmaps --resource-name=a -n team
 k create rolebinding one --role=one --user=nick -n team >/dev/null
 check "... to the one" eventually 5 may_now get configmaps/a -n team --as nick
-check_output "... and no other" '^no$' may get configmaps/b -n team --as nick
+check_fails "... and no other" '^no$' may get configmaps/b -n team --as nick
 
 # --- validation -----------------------------------------------------------------------------------------
 apply() { k apply -f - <<<"$1"; }
-check_output "roleRef cannot change" 'roleRef: Invalid value: .*cannot change roleRef' k patch rolebinding one -n team --type=merge -p '{"roleRef":{"name":"reader"}}'
-check_output "subjects have known kinds" 'subjects\[0\].kind: Unsupported value: "Robot": supported values: "ServiceAccount", "User", "Group"' apply '{"kind":"ClusterRoleBinding","apiVersion":"rbac.authorization.k8s.io/v1","metadata":{"name":"x"},"roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"ClusterRole","name":"view"},"subjects":[{"kind":"Robot","name":"r"}]}'
-check_output "rules have verbs" 'rules\[0\].verbs: Required value: verbs must contain at least one value' apply '{"kind":"ClusterRole","apiVersion":"rbac.authorization.k8s.io/v1","metadata":{"name":"x"},"rules":[{"verbs":[],"apiGroups":[""],"resources":["pods"]}]}'
-check_output "a Role has no URLs" 'rules\[0\].nonResourceURLs: Invalid value: .*namespaced rules cannot apply to non-resource URLs' apply '{"kind":"Role","apiVersion":"rbac.authorization.k8s.io/v1","metadata":{"name":"x"},"rules":[{"verbs":["get"],"nonResourceURLs":["/x"]}]}'
+check_fails "roleRef cannot change" 'roleRef: Invalid value: .*cannot change roleRef' k patch rolebinding one -n team --type=merge -p '{"roleRef":{"name":"reader"}}'
+check_fails "subjects have known kinds" 'subjects\[0\].kind: Unsupported value: "Robot": supported values: "ServiceAccount", "User", "Group"' apply '{"kind":"ClusterRoleBinding","apiVersion":"rbac.authorization.k8s.io/v1","metadata":{"name":"x"},"roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"ClusterRole","name":"view"},"subjects":[{"kind":"Robot","name":"r"}]}'
+check_fails "rules have verbs" 'rules\[0\].verbs: Required value: verbs must contain at least one value' apply '{"kind":"ClusterRole","apiVersion":"rbac.authorization.k8s.io/v1","metadata":{"name":"x"},"rules":[{"verbs":[],"apiGroups":[""],"resources":["pods"]}]}'
+check_fails "a Role has no URLs" 'rules\[0\].nonResourceURLs: Invalid value: .*namespaced rules cannot apply to non-resource URLs' apply '{"kind":"Role","apiVersion":"rbac.authorization.k8s.io/v1","metadata":{"name":"x"},"rules":[{"verbs":["get"],"nonResourceURLs":["/x"]}]}'
 
 # --- nobody gives what he does not hold -------------------------------------------------------------------
 k create clusterrole role-maker --verb=create,update,patch,get,list --resource=roles,rolebindings.rbac.authorization.k8s.io >/dev/null
 k create clusterrolebinding role-maker --clusterrole=role-maker --user=maker >/dev/null
 eventually 5 may_now create roles -n team --as maker
-check_output "escalation is refused" 'roles.rbac.authorization.k8s.io "big" is forbidden: user "maker" \(groups=\["system:authenticated"\]\) is attempting to grant RBAC permissions not currently held:' as maker create role big --verb=get,delete --resource=secrets -n team
+check_fails "escalation is refused" 'roles.rbac.authorization.k8s.io "big" is forbidden: user "maker" \(groups=\["system:authenticated"\]\) is attempting to grant RBAC permissions not currently held:' as maker create role big --verb=get,delete --resource=secrets -n team
 check_output "... with what is missing" '\{APIGroups:\[""\], Resources:\["secrets"\], Verbs:\["get" "delete"\]\}' printf '%s' "$LAST_OUTPUT"
-check_output "a binding to more is refused" 'is attempting to grant RBAC permissions not currently held:' as maker create rolebinding big --clusterrole=cluster-admin --user=maker -n team
+check_fails "a binding to more is refused" 'is attempting to grant RBAC permissions not currently held:' as maker create rolebinding big --clusterrole=cluster-admin --user=maker -n team
 check "what he holds he may give" as maker create role small --verb=get,list --resource=roles.rbac.authorization.k8s.io -n team
-check_output "a binding to nothing: NotFound" 'roles.rbac.authorization.k8s.io "none" not found' as maker create rolebinding none --role=none --user=x -n team
+check_fails "a binding to nothing: NotFound" 'roles.rbac.authorization.k8s.io "none" not found' as maker create rolebinding none --role=none --user=x -n team
 k create clusterrole binder --verb=bind --resource=clusterroles.rbac.authorization.k8s.io --resource-name=view >/dev/null
 k create clusterrolebinding binder --clusterrole=binder --user=maker >/dev/null
 eventually 5 may_now bind clusterroles/view --as maker
 check "who may bind may" as maker create rolebinding viewers --clusterrole=view --user=x -n team
-check_output "... that role only" 'not currently held' as maker create rolebinding admins --clusterrole=cluster-admin --user=x -n team
+check_fails "... that role only" 'not currently held' as maker create rolebinding admins --clusterrole=cluster-admin --user=x -n team
 k create clusterrole labeller --verb=get,list,update,patch --resource=clusterroles.rbac.authorization.k8s.io >/dev/null
 k create clusterrolebinding labeller --clusterrole=labeller --user=labeller >/dev/null
 k create clusterrole strong --verb=get --resource=secrets >/dev/null
 eventually 5 may_now patch clusterroles --as labeller
-check_output "a role that he does not hold gets no label of his: another one may gather it" 'is attempting to grant RBAC permissions not currently held:' as labeller label clusterrole strong rbac.authorization.k8s.io/aggregate-to-view=true
+check_fails "a role that he does not hold gets no label of his: another one may gather it" 'is attempting to grant RBAC permissions not currently held:' as labeller label clusterrole strong rbac.authorization.k8s.io/aggregate-to-view=true
 apply_label() { as labeller apply --server-side --force-conflicts -f - <<<'{"kind":"ClusterRole","apiVersion":"rbac.authorization.k8s.io/v1","metadata":{"name":"strong","labels":{"a":"b"}}}'; }
-check_output "... nor by server-side apply" 'is attempting to grant RBAC permissions not currently held:' apply_label
+check_fails "... nor by server-side apply" 'is attempting to grant RBAC permissions not currently held:' apply_label
 check_output "... one that he holds does" 'labeled' as labeller label clusterrole labeller a=b
 check_output "... finalizers are no grant" 'patched' as labeller patch clusterrole strong --type=merge -p '{"metadata":{"finalizers":["example.com/x"]}}'
 k patch clusterrole strong --type=merge -p '{"metadata":{"finalizers":null}}' >/dev/null
 apply '{"kind":"ClusterRole","apiVersion":"rbac.authorization.k8s.io/v1","metadata":{"name":"gatherer"},"aggregationRule":{"clusterRoleSelectors":[{"matchLabels":{"x":"y"}}]},"rules":[]}' >/dev/null
-check_output "a role that gathers is for who may do all" 'clusterroles.rbac.authorization.k8s.io "gatherer" is forbidden: must have cluster-admin privileges to use an aggregationRule' as labeller label clusterrole gatherer a=b
-check_output "... also to make it one that does not" 'must have cluster-admin privileges' as labeller patch clusterrole gatherer --type=merge -p '{"aggregationRule":null}'
+check_fails "a role that gathers is for who may do all" 'clusterroles.rbac.authorization.k8s.io "gatherer" is forbidden: must have cluster-admin privileges to use an aggregationRule' as labeller label clusterrole gatherer a=b
+check_fails "... also to make it one that does not" 'must have cluster-admin privileges' as labeller patch clusterrole gatherer --type=merge -p '{"aggregationRule":null}'
 
 # --- aggregation: a controller fills in admin, edit and view -------------------------------------------------
 sed "s#server: \"[^\"]*\"#server: \"$API\"#" "$work/cp/pki/admin.kubeconfig" >"$work/manager.kubeconfig"
@@ -93,7 +93,7 @@ CP_PIDS+=($!)
 k create rolebinding jane-edits --clusterrole=edit --user=jane -n team >/dev/null
 check "edit gathers its rules" eventually 10 may_now create deployments.apps -n team --as jane
 check "... and those of view" eventually 5 may_now list events -n team --as jane
-check_output "... not those of admin" '^no$' may create roles -n team --as jane
+check_fails "... not those of admin" '^no$' may create roles -n team --as jane
 apply '{"kind":"ClusterRole","apiVersion":"rbac.authorization.k8s.io/v1","metadata":{"name":"more","labels":{"rbac.authorization.k8s.io/aggregate-to-edit":"true"}},"rules":[{"verbs":["approve"],"apiGroups":[""],"resources":["pods"]}]}' >/dev/null
 check "a new role joins them" eventually 5 may_now approve pods -n team --as jane
 k delete clusterrole more >/dev/null
@@ -145,7 +145,7 @@ check_output "a token for somebody else is none for the API" ' 401$' bearer "$ot
 review() { "${CURL[@]}" -A test "$API/apis/authentication.k8s.io/v1/tokenreviews" -H 'Content-Type: application/json' -d "$1"; }
 check_output "TokenReview says whose it is" '"authenticated":true,"user":\{"username":"system:serviceaccount:team:robot".*"audiences":\["vault"\]' review "{\"spec\":{\"token\":\"$other\",\"audiences\":[\"vault\",\"x\"]}}"
 check_output "TokenReview of a bad one" '"status":\{"user":\{\},"error":"\[invalid bearer token, ' review '{"spec":{"token":"x.y.z"}}'
-check_output "not shorter than ten minutes" 'spec.expirationSeconds: Invalid value: 60: may not specify a duration less than 10 minutes' k create token robot -n team --duration=60s
+check_fails "not shorter than ten minutes" 'spec.expirationSeconds: Invalid value: 60: may not specify a duration less than 10 minutes' k create token robot -n team --duration=60s
 apply '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"p","namespace":"team"},"spec":{"nodeName":"node-1","serviceAccountName":"robot","containers":[{"name":"c","image":"i"}]}}' >/dev/null
 uid=$(k get pod p -n team -o jsonpath='{.metadata.uid}')
 check_output "a pod gets its token's volume" '^kube-api-access-.{5} 3607 kube-root-ca.crt metadata.namespace$' k get pod p -n team -o jsonpath='{.spec.volumes[0].name} {.spec.volumes[0].projected.sources[0].serviceAccountToken.expirationSeconds} {.spec.volumes[0].projected.sources[1].configMap.name} {.spec.volumes[0].projected.sources[2].downwardAPI.items[0].fieldRef.fieldPath}'
@@ -155,12 +155,12 @@ check_empty "... unless it wants none" k get pod none -n team -o jsonpath='{.spe
 bound=$(k create token robot -n team --bound-object-kind=Pod --bound-object-name=p --bound-object-uid="$uid")
 check_equal "a bound token names its pod" "p $uid" "$(claims "$bound" | jq -r '.["kubernetes.io"].pod|.name+" "+.uid')"
 check_output "... and logs in" ' 200$' bearer "$bound" /api
-check_output "not with another uid" 'the UID in the bound object reference' k create token robot -n team --bound-object-kind=Pod --bound-object-name=p --bound-object-uid=x
-check_output "not for another account's pod" 'cannot bind token for serviceaccount "default" to pod running with different serviceaccount name' k create token default -n team --bound-object-kind=Pod --bound-object-name=p
+check_fails "not with another uid" 'the UID in the bound object reference' k create token robot -n team --bound-object-kind=Pod --bound-object-name=p --bound-object-uid=x
+check_fails "not for another account's pod" 'cannot bind token for serviceaccount "default" to pod running with different serviceaccount name' k create token default -n team --bound-object-kind=Pod --bound-object-name=p
 node() { "$KUBECTL" --kubeconfig "$work/cp/pki/node.kubeconfig" "$@"; }
 check "the pod's node asks for it" eventually 5 node create token robot -n team --bound-object-kind=Pod --bound-object-name=p --bound-object-uid="$uid"
-check_output "not without the pod" 'node requested token not bound to a pod' node create token robot -n team
-check_output "not for accounts of others' pods" "no relationship found between node 'node-1' and this object" node create token default -n team
+check_fails "not without the pod" 'node requested token not bound to a pod' node create token robot -n team
+check_fails "not for accounts of others' pods" "no relationship found between node 'node-1' and this object" node create token default -n team
 k delete pod p -n team --force --grace-period=0 >/dev/null 2>&1
 check "with the pod its token is gone" eventually 5 bash -c "[ \$(curl -sS -o /dev/null --cacert '$work/cp/pki/ca.crt' -H 'Authorization: Bearer $bound' -w '%{http_code}' '$API/api') = 401 ]"
 k delete serviceaccount robot -n team >/dev/null
@@ -221,37 +221,37 @@ check_output "... parts of bytes" 'Warning: spec.containers\[0\].resources.reque
 check_output "... a name that is no hostname" 'Warning: metadata.name: .* a DNS label is recommended: \[must not contain dots\]' apply "${odd/odd/odd.one}"
 check_output "a volume that asks to be recycled" 'Warning: spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated' apply \
     '{"apiVersion":"v1","kind":"PersistentVolume","metadata":{"name":"recycled"},"spec":{"capacity":{"storage":"1Gi"},"accessModes":["ReadWriteOnce"],"hostPath":{"path":"/v"},"persistentVolumeReclaimPolicy":"Recycle"}}'
-check_output "sysctls have names" 'spec.securityContext.sysctls\[0\].name: Invalid value: "a..b": must have at most 253 characters' apply '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"team"},"spec":{"securityContext":{"sysctls":[{"name":"a..b","value":"1"}]},"containers":[{"name":"c","image":"i"}]}}'
+check_fails "sysctls have names" 'spec.securityContext.sysctls\[0\].name: Invalid value: "a..b": must have at most 253 characters' apply '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"team"},"spec":{"securityContext":{"sysctls":[{"name":"a..b","value":"1"}]},"containers":[{"name":"c","image":"i"}]}}'
 
 # --- NodeRestriction: labels ---------------------------------------------------------------------------------
 make_node() { printf '{"apiVersion":"v1","kind":"Node","metadata":{"name":"%s","labels":{%s}}}' "$1" "$2" | node create -f - 2>&1; }
-check_output "a kubelet makes no other node" 'is not allowed to modify node "node-2"' make_node node-2 ''
-check_output "nor one with labels that are not for it" 'node "node-1" is not allowed to set the following labels: node-role.kubernetes.io/master, x.k8s.io/y' make_node node-1 '"node-role.kubernetes.io/master":"","kubernetes.io/hostname":"h","x.k8s.io/y":"z","own":"a"'
+check_fails "a kubelet makes no other node" 'is not allowed to modify node "node-2"' make_node node-2 ''
+check_fails "nor one with labels that are not for it" 'node "node-1" is not allowed to set the following labels: node-role.kubernetes.io/master, x.k8s.io/y' make_node node-1 '"node-role.kubernetes.io/master":"","kubernetes.io/hostname":"h","x.k8s.io/y":"z","own":"a"'
 check_output "with its own it does" 'node/node-1 created' make_node node-1 '"kubernetes.io/hostname":"h","node.kubernetes.io/x":"y","a.kubelet.kubernetes.io/b":"c","own":"a"'
-check_output "none is added later" 'node "node-1" is not allowed to modify labels: node-restriction.kubernetes.io/trusted' node label node node-1 node-restriction.kubernetes.io/trusted=yes
+check_fails "none is added later" 'node "node-1" is not allowed to modify labels: node-restriction.kubernetes.io/trusted' node label node node-1 node-restriction.kubernetes.io/trusted=yes
 k label node node-1 node-role.kubernetes.io/db= >/dev/null
-check_output "none is taken away" 'is not allowed to modify labels: node-role.kubernetes.io/db' node label node node-1 node-role.kubernetes.io/db-
+check_fails "none is taken away" 'is not allowed to modify labels: node-role.kubernetes.io/db' node label node node-1 node-role.kubernetes.io/db-
 check_output "others are its own affair" 'labeled' node label node node-1 own=b --overwrite
-check_output "its owners are not" 'node "node-1" is not allowed to modify ownerReferences' node patch node node-1 --type=merge -p '{"metadata":{"ownerReferences":[{"apiVersion":"v1","kind":"Namespace","name":"x","uid":"x"}]}}'
+check_fails "its owners are not" 'node "node-1" is not allowed to modify ownerReferences' node patch node node-1 --type=merge -p '{"metadata":{"ownerReferences":[{"apiVersion":"v1","kind":"Namespace","name":"x","uid":"x"}]}}'
 
 # --- what a kubelet sees, and the mirror pods that it makes -----------------------------------------------------
 check_output "a kubelet sees its node" 'node/node-1' node get node node-1 -o name
-check_output "... and no others" "node 'node-1' cannot read all nodes, only its own Node object" node get nodes
+check_fails "... and no others" "node 'node-1' cannot read all nodes, only its own Node object" node get nodes
 check_output "the pods of its node" 'No resources found' node get pods -A --field-selector spec.nodeName=node-1
-check_output "... not all" 'can only list/watch pods with spec.nodeName field selector' node get pods -A
-check_output "no account but those of its pods" "no relationship found between node 'node-1' and this object" node get serviceaccount default -n team
+check_fails "... not all" 'can only list/watch pods with spec.nodeName field selector' node get pods -A
+check_fails "no account but those of its pods" "no relationship found between node 'node-1' and this object" node get serviceaccount default -n team
 node_uid=$(k get node node-1 -o jsonpath='{.metadata.uid}')
 mirror() { # SPEC-MEMBERS CONTAINER-MEMBERS [OWNERS]
     local owners=${3-"{\"apiVersion\":\"v1\",\"kind\":\"Node\",\"name\":\"node-1\",\"uid\":\"$node_uid\",\"controller\":true}"}
     node create -f - <<<"{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"mirror\",\"namespace\":\"team\",\"annotations\":{\"kubernetes.io/config.mirror\":\"x\"},\"ownerReferences\":[$owners]},\"spec\":{\"nodeName\":\"node-1\",$1\"containers\":[{\"name\":\"c\",\"image\":\"i\"$2}]}}" 2>&1
 }
-check_output "a mirror pod reads no Secret into its environment" 'node "node-1" can not create pods that reference secrets' mirror '' ',"env":[{"name":"A","valueFrom":{"secretKeyRef":{"name":"s","key":"k"}}}]'
-check_output "... nor through a projected volume" 'can not create pods that reference secrets' mirror '"volumes":[{"name":"v","projected":{"sources":[{"secret":{"name":"s"}}]}}],' ''
-check_output "... nor pulls with one" 'can not create pods that reference secrets' mirror '"imagePullSecrets":[{"name":"s"}],' ''
-check_output "... nor has a ConfigMap" 'can not create pods that reference configmaps' mirror '' ',"envFrom":[{"configMapRef":{"name":"c"}}]'
-check_output "... nor an account" 'can not create pods that reference serviceaccounts' mirror '"serviceAccountName":"default",' ''
-check_output "... and is the node's" 'node "node-1" can only create pods with an owner reference set to itself' mirror '' '' ''
-check_output "... the very node's" 'node node-1 UID mismatch: expected x got' mirror '' '' '{"apiVersion":"v1","kind":"Node","name":"node-1","uid":"x","controller":true}'
+check_fails "a mirror pod reads no Secret into its environment" 'node "node-1" can not create pods that reference secrets' mirror '' ',"env":[{"name":"A","valueFrom":{"secretKeyRef":{"name":"s","key":"k"}}}]'
+check_fails "... nor through a projected volume" 'can not create pods that reference secrets' mirror '"volumes":[{"name":"v","projected":{"sources":[{"secret":{"name":"s"}}]}}],' ''
+check_fails "... nor pulls with one" 'can not create pods that reference secrets' mirror '"imagePullSecrets":[{"name":"s"}],' ''
+check_fails "... nor has a ConfigMap" 'can not create pods that reference configmaps' mirror '' ',"envFrom":[{"configMapRef":{"name":"c"}}]'
+check_fails "... nor an account" 'can not create pods that reference serviceaccounts' mirror '"serviceAccountName":"default",' ''
+check_fails "... and is the node's" 'node "node-1" can only create pods with an owner reference set to itself' mirror '' '' ''
+check_fails "... the very node's" 'node node-1 UID mismatch: expected x got' mirror '' '' '{"apiVersion":"v1","kind":"Node","name":"node-1","uid":"x","controller":true}'
 check_output "a plain one is made" 'pod/mirror created' mirror '' ''
 check "the kubelet sees it" eventually 5 node get pod mirror -n team
 report() { # PATCH, as a kubelet sends it
@@ -259,11 +259,11 @@ report() { # PATCH, as a kubelet sends it
 }
 check_output "its labels are no matter of its status" 'node \\"node-1\\" cannot update labels through pod status' report '{"metadata":{"labels":{"a":"b"}}}'
 check_output "its status is the kubelet's" '"phase":"Running"' report '{"status":{"phase":"Running"}}'
-check_output "the rest is not" 'cannot patch resource "pods"' node label pod mirror -n team a=b
+check_fails "the rest is not" 'cannot patch resource "pods"' node label pod mirror -n team a=b
 request_certificate() { # NODE
     node create -f - <<<"{\"apiVersion\":\"certificates.k8s.io/v1\",\"kind\":\"CertificateSigningRequest\",\"metadata\":{\"name\":\"$1\"},\"spec\":{\"signerName\":\"kubernetes.io/kube-apiserver-client-kubelet\",\"usages\":[\"client auth\",\"digital signature\"],\"request\":\"$(openssl req -new -key "$work/cp/pki/node.key" -subj "/O=system:nodes/CN=system:node:$1" | base64 -w0)\"}}" 2>&1
 }
-check_output "a kubelet asks for no other node's certificate" 'can only create a node CSR with CN=system:node:node-1' request_certificate node-2
+check_fails "a kubelet asks for no other node's certificate" 'can only create a node CSR with CN=system:node:node-1' request_certificate node-2
 check_output "... for its own it may" 'node-1 created' request_certificate node-1
 node delete pod mirror -n team --grace-period=0 --force >/dev/null 2>&1
 k delete node node-1 >/dev/null
@@ -276,51 +276,51 @@ pod() { # NAMESPACE NAME SPEC-MEMBERS CONTAINER-MEMBERS
 }
 eventually 10 k get serviceaccount default -n strict >/dev/null
 eventually 10 k get serviceaccount default -n base >/dev/null
-check_output "restricted: all that a plain pod lacks" 'pods "x" is forbidden: violates PodSecurity "restricted:latest": allowPrivilegeEscalation != false \(container "c" must set securityContext.allowPrivilegeEscalation=false\), unrestricted capabilities \(container "c" must set securityContext.capabilities.drop=\["ALL"\]\), runAsNonRoot != true \(pod or container "c" must set securityContext.runAsNonRoot=true\), seccompProfile \(pod or container "c" must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"\)$' pod strict x '' ''
+check_fails "restricted: all that a plain pod lacks" 'pods "x" is forbidden: violates PodSecurity "restricted:latest": allowPrivilegeEscalation != false \(container "c" must set securityContext.allowPrivilegeEscalation=false\), unrestricted capabilities \(container "c" must set securityContext.capabilities.drop=\["ALL"\]\), runAsNonRoot != true \(pod or container "c" must set securityContext.runAsNonRoot=true\), seccompProfile \(pod or container "c" must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"\)$' pod strict x '' ''
 GOOD='"securityContext":{"runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}},'
 GOODC=',"securityContext":{"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]}}'
 check_output "restricted: a pod that has it" 'pod/good created' pod strict good "$GOOD" "$GOODC"
-check_output "restricted: volumes" 'restricted volume types \(volume "v" uses restricted volume type "hostPath"\)$' pod strict x "$GOOD"'"volumes":[{"name":"v","hostPath":{"path":"/"}}],' "$GOODC"
-check_output "restricted: added capabilities" 'unrestricted capabilities \(container "c" must not include "SYS_TIME" in securityContext.capabilities.add\)$' pod strict x "$GOOD" "${GOODC/\"drop\"/\"add\":[\"SYS_TIME\",\"NET_BIND_SERVICE\"],\"drop\"}"
-check_output "restricted: root" 'runAsUser=0 \(container "c" must not set runAsUser=0\)$' pod strict x "$GOOD" "${GOODC/\{/\{\"runAsUser\":0,}"
+check_fails "restricted: volumes" 'restricted volume types \(volume "v" uses restricted volume type "hostPath"\)$' pod strict x "$GOOD"'"volumes":[{"name":"v","hostPath":{"path":"/"}}],' "$GOODC"
+check_fails "restricted: added capabilities" 'unrestricted capabilities \(container "c" must not include "SYS_TIME" in securityContext.capabilities.add\)$' pod strict x "$GOOD" "${GOODC/\"drop\"/\"add\":[\"SYS_TIME\",\"NET_BIND_SERVICE\"],\"drop\"}"
+check_fails "restricted: root" 'runAsUser=0 \(container "c" must not set runAsUser=0\)$' pod strict x "$GOOD" "${GOODC/\{/\{\"runAsUser\":0,}"
 check_output "baseline: a plain pod" 'pod/plain created' pod base plain '' ''
-check_output "baseline: what it forbids" 'violates PodSecurity "baseline:latest": non-default capabilities \(container "c" must not include "NET_ADMIN" in securityContext.capabilities.add\), host namespaces \(hostNetwork=true, hostPID=true\), hostPath volumes \(volume "v"\), hostPort \(container "c" uses hostPort 80\), privileged \(container "c" must not set securityContext.privileged=true\), seccompProfile \(pod must not set securityContext.seccompProfile.type to "Unconfined"\)$' \
+check_fails "baseline: what it forbids" 'violates PodSecurity "baseline:latest": non-default capabilities \(container "c" must not include "NET_ADMIN" in securityContext.capabilities.add\), host namespaces \(hostNetwork=true, hostPID=true\), hostPath volumes \(volume "v"\), hostPort \(container "c" uses hostPort 80\), privileged \(container "c" must not set securityContext.privileged=true\), seccompProfile \(pod must not set securityContext.seccompProfile.type to "Unconfined"\)$' \
     pod base x '"hostNetwork":true,"hostPID":true,"volumes":[{"name":"v","hostPath":{"path":"/"}}],"securityContext":{"seccompProfile":{"type":"Unconfined"}},' ',"ports":[{"containerPort":80,"hostPort":80}],"securityContext":{"privileged":true,"capabilities":{"add":["NET_ADMIN"]}}'
 check_output "a Deployment is warned of" 'Warning: would violate PodSecurity "restricted:latest": allowPrivilegeEscalation != false' k create deployment d --image=i -n strict
 check_output "... and made" 'deployment.apps/d' k get deployment d -n strict -o name
 HOSTED=',"livenessProbe":{"httpGet":{"port":80,"host":"10.0.0.1"}}'
-check_output "baseline: probes of other hosts" 'probe or lifecycle host \(container "c" uses probe or lifecycle host "10.0.0.1"\)$' pod base x '' "$HOSTED"
-check_output "a version is one" 'metadata.labels\[pod-security.kubernetes.io/enforce-version\]: Invalid value: "1.33": must be "latest" or "v1.x"' k label namespace base pod-security.kubernetes.io/enforce-version=1.33
+check_fails "baseline: probes of other hosts" 'probe or lifecycle host \(container "c" uses probe or lifecycle host "10.0.0.1"\)$' pod base x '' "$HOSTED"
+check_fails "a version is one" 'metadata.labels\[pod-security.kubernetes.io/enforce-version\]: Invalid value: "1.33": must be "latest" or "v1.x"' k label namespace base pod-security.kubernetes.io/enforce-version=1.33
 check_output "... that is known" 'labeled' k label namespace base pod-security.kubernetes.io/enforce-version=v1.33
 check_output "... and counts" 'pod/hosted created' pod base hosted '' "$HOSTED"
 stricter=$(k label namespace base --overwrite pod-security.kubernetes.io/enforce=restricted pod-security.kubernetes.io/enforce-version=latest 2>&1)
 check_output "who makes a namespace stricter hears of its pods" 'Warning: existing pods in namespace "base" violate the new PodSecurity enforce level "restricted:latest"' printf '%s' "$stricter"
 check_output "... by name" 'Warning: hosted: probe or lifecycle host, allowPrivilegeEscalation != false, unrestricted capabilities, runAsNonRoot != true, seccompProfile$' printf '%s' "$stricter"
 k label namespace base --overwrite pod-security.kubernetes.io/enforce=baseline >/dev/null
-check_output "levels are three" 'metadata.labels\[pod-security.kubernetes.io/enforce\]: Invalid value: "harsh": must be one of privileged, baseline, restricted' k label namespace base --overwrite pod-security.kubernetes.io/enforce=harsh
+check_fails "levels are three" 'metadata.labels\[pod-security.kubernetes.io/enforce\]: Invalid value: "harsh": must be one of privileged, baseline, restricted' k label namespace base --overwrite pod-security.kubernetes.io/enforce=harsh
 
 # --- Priority and LimitRanger ---------------------------------------------------------------------------------
 check_output "the system's priority classes" 'system-node-critical +2000001000 +false +[0-9ms]+ +PreemptLowerPriority' k get priorityclass
-check_output "names of the system's are reserved" 'metadata.name: Forbidden: priority class names with .system-. prefix are reserved' k create priorityclass system-x --value=1
-check_output "values are limited" 'value: Forbidden: maximum allowed value of a user defined priority is 1000000000' k create priorityclass high --value=1000000001
+check_fails "names of the system's are reserved" 'metadata.name: Forbidden: priority class names with .system-. prefix are reserved' k create priorityclass system-x --value=1
+check_fails "values are limited" 'value: Forbidden: maximum allowed value of a user defined priority is 1000000000' k create priorityclass high --value=1000000001
 check "a class" k create priorityclass high --value=1000 --preemption-policy=Never
 pod base high '"priorityClassName":"high",' '' >/dev/null
 check_equal "a pod gets its class's priority" "1000 Never" "$(k get pod high -n base -o jsonpath='{.spec.priority} {.spec.preemptionPolicy}')"
-check_output "no such class" 'pods "x" is forbidden: no PriorityClass with name none was found' pod base x '"priorityClassName":"none",' ''
-check_output "a value is not changed" 'value: Forbidden: may not be changed in an update.' k patch priorityclass high --type=merge -p '{"value":5}'
+check_fails "no such class" 'pods "x" is forbidden: no PriorityClass with name none was found' pod base x '"priorityClassName":"none",' ''
+check_fails "a value is not changed" 'value: Forbidden: may not be changed in an update.' k patch priorityclass high --type=merge -p '{"value":5}'
 k create priorityclass usual --value=7 --global-default >/dev/null
 api_status /apis/scheduling.k8s.io/v1/priorityclasses/usual >/dev/null # admission looks into the cache, for which a read waits
-check_output "one default class" 'PriorityClass usual is already marked as default. Only one default can exist' k create priorityclass other --value=8 --global-default
+check_fails "one default class" 'PriorityClass usual is already marked as default. Only one default can exist' k create priorityclass other --value=8 --global-default
 pod base usual '' '' >/dev/null
 check_equal "... that pods without one get" "7 usual" "$(k get pod usual -n base -o jsonpath='{.spec.priority} {.spec.priorityClassName}')"
 k delete priorityclass usual >/dev/null
 apply '{"kind":"LimitRange","apiVersion":"v1","metadata":{"name":"l","namespace":"team"},"spec":{"limits":[{"type":"Container","default":{"cpu":"500m"},"defaultRequest":{"cpu":"100m"},"min":{"cpu":"50m"},"max":{"cpu":"1"}},{"type":"Pod","max":{"memory":"1Gi"}}]}}' >/dev/null
-check_output "LimitRanger: a pod that breaks several limits" 'pods "x" is forbidden: \[maximum cpu usage per Container is 1, but limit is 2, maximum memory usage per Pod is 1Gi.  No limit is specified\]$' pod team x '' ',"resources":{"limits":{"cpu":"2"}}'
-check_output "LimitRanger: too little" 'pods "x" is forbidden: minimum cpu usage per Container is 50m, but request is 10m$' pod team x '' ',"resources":{"requests":{"cpu":"10m"},"limits":{"memory":"1Gi"}}'
+check_fails "LimitRanger: a pod that breaks several limits" 'pods "x" is forbidden: \[maximum cpu usage per Container is 1, but limit is 2, maximum memory usage per Pod is 1Gi.  No limit is specified\]$' pod team x '' ',"resources":{"limits":{"cpu":"2"}}'
+check_fails "LimitRanger: too little" 'pods "x" is forbidden: minimum cpu usage per Container is 50m, but request is 10m$' pod team x '' ',"resources":{"requests":{"cpu":"10m"},"limits":{"memory":"1Gi"}}'
 check_output "LimitRanger: a pod within them" 'pod/ranged created' pod team ranged '' ',"resources":{"limits":{"memory":"512Mi"}}'
 check_equal "... gets what it did not say" '{"limits":{"cpu":"500m","memory":"512Mi"},"requests":{"cpu":"100m","memory":"512Mi"}}' "$(k get pod ranged -n team -o json | jq -cS '.spec.containers[0].resources')"
 check_equal "... which is noted" "LimitRanger plugin set: cpu request for container c; cpu limit for container c" "$(k get pod ranged -n team -o json | jq -r '.metadata.annotations["kubernetes.io/limit-ranger"]')"
-check_output "a LimitRange makes sense" 'spec.limits\[0\].min\[cpu\]: Invalid value: "2": min value 2 is greater than max value 1' apply '{"kind":"LimitRange","apiVersion":"v1","metadata":{"name":"bad","namespace":"team"},"spec":{"limits":[{"type":"Container","min":{"cpu":"2"},"max":{"cpu":"1"}}]}}'
+check_fails "a LimitRange makes sense" 'spec.limits\[0\].min\[cpu\]: Invalid value: "2": min value 2 is greater than max value 1' apply '{"kind":"LimitRange","apiVersion":"v1","metadata":{"name":"bad","namespace":"team"},"spec":{"limits":[{"type":"Container","min":{"cpu":"2"},"max":{"cpu":"1"}}]}}'
 
 # --- ResourceQuota --------------------------------------------------------------------------------------------
 k create namespace quoted >/dev/null
@@ -334,20 +334,20 @@ used() { k get quota q -n quoted -o json | jq -c ".status.used[\"$1\"]"; }
 used_is() { [ "$(used "$1")" = "\"$2\"" ]; }
 check "its use is counted" eventually 10 used_is pods 0
 comes_to "... also what was there" '^"1"$' used configmaps
-check_output "it wants to know how much" 'pods "x" is forbidden: failed quota: q: must specify requests.cpu for: c$' pod quoted x '' ''
+check_fails "it wants to know how much" 'pods "x" is forbidden: failed quota: q: must specify requests.cpu for: c$' pod quoted x '' ''
 check_output "a pod with room" 'pod/one created' pod quoted one '' ',"resources":{"requests":{"cpu":"600m"}}'
 check_equal "is counted at once" '"600m"' "$(used requests.cpu)"
-check_output "no room for its like" 'pods "x" is forbidden: exceeded quota: q, requested: requests.cpu=600m, used: requests.cpu=600m, limited: requests.cpu=1$' pod quoted x '' ',"resources":{"requests":{"cpu":"600m"}}'
+check_fails "no room for its like" 'pods "x" is forbidden: exceeded quota: q, requested: requests.cpu=600m, used: requests.cpu=600m, limited: requests.cpu=1$' pod quoted x '' ',"resources":{"requests":{"cpu":"600m"}}'
 check_output "a smaller one" 'pod/two created' pod quoted two '' ',"resources":{"requests":{"cpu":"100m"}}'
-check_output "no more than two" 'exceeded quota: q, requested: pods=1, used: pods=2, limited: pods=2$' pod quoted x '' ',"resources":{"requests":{"cpu":"100m"}}'
-check_output "what is not valid takes nothing" 'spec.containers\[0\].name: Invalid value' apply '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"bad","namespace":"quoted"},"spec":{"containers":[{"name":"C","image":"i","resources":{"requests":{"cpu":"1m"}}}]}}'
+check_fails "no more than two" 'exceeded quota: q, requested: pods=1, used: pods=2, limited: pods=2$' pod quoted x '' ',"resources":{"requests":{"cpu":"100m"}}'
+check_fails "what is not valid takes nothing" 'spec.containers\[0\].name: Invalid value' apply '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"bad","namespace":"quoted"},"spec":{"containers":[{"name":"C","image":"i","resources":{"requests":{"cpu":"1m"}}}]}}'
 check_equal "... of the quota" '"700m"' "$(used requests.cpu)"
 k delete pod one -n quoted --force --grace-period=0 >/dev/null 2>&1
 check "what goes gives its place back" eventually 10 used_is requests.cpu 100m
 check "count/: one Deployment" k create deployment d --image=i --replicas=0 -n quoted
-check_output "count/: no second" 'deployments.apps "e" is forbidden: exceeded quota: q, requested: count/deployments.apps=1, used: count/deployments.apps=1, limited: count/deployments.apps=1$' k create deployment e --image=i -n quoted
+check_fails "count/: no second" 'deployments.apps "e" is forbidden: exceeded quota: q, requested: count/deployments.apps=1, used: count/deployments.apps=1, limited: count/deployments.apps=1$' k create deployment e --image=i -n quoted
 check "a Service without node ports" k create service clusterip s --tcp=80 -n quoted
-check_output "... cannot come to have two" 'exceeded quota: q, requested: services.nodeports=2, used: services.nodeports=0, limited: services.nodeports=1$' k patch service s -n quoted --type=merge -p '{"spec":{"type":"NodePort","ports":[{"name":"a","port":80},{"name":"b","port":81}]}}'
+check_fails "... cannot come to have two" 'exceeded quota: q, requested: services.nodeports=2, used: services.nodeports=0, limited: services.nodeports=1$' k patch service s -n quoted --type=merge -p '{"spec":{"type":"NodePort","ports":[{"name":"a","port":80},{"name":"b","port":81}]}}'
 many() { # eight at once for the last two places
     local i
     for i in 1 2 3 4 5 6 7 8; do
@@ -396,10 +396,10 @@ eventually 20 "${CURL[@]}" -f "$API2/readyz" >/dev/null
 k2() { k --server "$API2" "$@"; }
 apply2() { k2 apply -f - <<<"$1"; }
 check_output "--anonymous-auth=false" ' 401$' curl -sS --cacert "$work/cp/pki/ca.crt" -w ' %{http_code}' "$API2/version"
-check_output "--allow-privileged=false" 'securityContext.privileged: Forbidden: disallowed by cluster policy' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"exempt"},"spec":{"containers":[{"name":"c","image":"i","securityContext":{"privileged":true}}]}}'
+check_fails "--allow-privileged=false" 'securityContext.privileged: Forbidden: disallowed by cluster policy' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"exempt"},"spec":{"containers":[{"name":"c","image":"i","securityContext":{"privileged":true}}]}}'
 check_output "AlwaysPullImages" 'created' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"p","namespace":"flags"},"spec":{"containers":[{"name":"c","image":"i:1","imagePullPolicy":"Never"}]}}'
 check_equal "... whatever the pod says" Always "$(k get pod p -n flags -o jsonpath='{.spec.containers[0].imagePullPolicy}')"
-check_output "DenyServiceExternalIPs" 'services "s" is forbidden: Use of external IPs is denied by admission control' apply2 '{"kind":"Service","apiVersion":"v1","metadata":{"name":"s","namespace":"flags"},"spec":{"ports":[{"port":80}],"externalIPs":["192.0.2.1"]}}'
+check_fails "DenyServiceExternalIPs" 'services "s" is forbidden: Use of external IPs is denied by admission control' apply2 '{"kind":"Service","apiVersion":"v1","metadata":{"name":"s","namespace":"flags"},"spec":{"ports":[{"port":80}],"externalIPs":["192.0.2.1"]}}'
 event_list() {
     local i
     for i in $(seq 40); do
@@ -407,11 +407,11 @@ event_list() {
     done
 }
 events() { event_list | k2 create -f -; }
-check_output "EventRateLimit" 'limit reached on type Namespace' events
-check_output "PodSecurity's defaults" 'violates PodSecurity "baseline:latest": host namespaces' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"flags"},"spec":{"hostNetwork":true,"containers":[{"name":"c","image":"i"}]}}'
+check_fails "EventRateLimit" 'limit reached on type Namespace' events
+check_fails "PodSecurity's defaults" 'violates PodSecurity "baseline:latest": host namespaces' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"flags"},"spec":{"hostNetwork":true,"containers":[{"name":"c","image":"i"}]}}'
 check_output "... and exemptions" 'created' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"exempt"},"spec":{"hostNetwork":true,"containers":[{"name":"c","image":"i"}]}}'
 check_output "flags without a meaning: one line" 'Ignoring flags that Skiff does not implement.*--profiling, --vmodule' cat "$work/cp/apiserver1.log"
-check_output "an unknown plug-in" 'enable-admission-plugins: plugin .*Nope.* is unknown' build/bin/apiserver --etcd-servers=unix:///none --tls-cert-file=x --tls-private-key-file=x --enable-admission-plugins=Nope
+check_fails "an unknown plug-in" 'enable-admission-plugins: plugin .*Nope.* is unknown' build/bin/apiserver --etcd-servers=unix:///none --tls-cert-file=x --tls-private-key-file=x --enable-admission-plugins=Nope
 
 check_output "still alive after all that" '^ok$' "${CURL[@]}" "$API/healthz"
 [ "$FAILED" -eq 0 ] || tail -n 5 "$work"/cp/*.log

@@ -18,7 +18,7 @@ second() { API=$API2 "$@"; }
 echo "-- files that are refused"
 refused() { # what, regex, resources
     echo "{apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration, resources: [$3]}" >"$WORK/bad.yaml"
-    check_output "$1" "$2" timeout 60 build/bin/apiserver --etcd-servers=http://127.0.0.1:1 --tls-cert-file=x --tls-private-key-file=x --encryption-provider-config="$WORK/bad.yaml"
+    check_fails "$1" "$2" timeout 60 build/bin/apiserver --etcd-servers=http://127.0.0.1:1 --tls-cert-file=x --tls-private-key-file=x --encryption-provider-config="$WORK/bad.yaml"
 }
 PLAIN='{identity: {}}'
 refused "a short key" 'providers\[0\]: keys\[0\]: secret is not of the expected length, got 16' "{resources: [secrets], providers: [$(provider secretbox 16)]}"

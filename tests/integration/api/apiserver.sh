@@ -34,12 +34,12 @@ check_output "kubectl explain" 'replicas' k explain deployment.spec
 # --- the verbs -------------------------------------------------------------------------------------
 check "create a ConfigMap" k create configmap one --from-literal=a=1
 check_output "get it back" '^1$' k get configmap one -o jsonpath='{.data.a}'
-check_output "create again: AlreadyExists" 'configmaps "one" already exists' k create configmap one --from-literal=a=1
-check_output "missing: NotFound" 'Error from server \(NotFound\): configmaps "none" not found' k get configmap none
+check_fails "create again: AlreadyExists" 'configmaps "one" already exists' k create configmap one --from-literal=a=1
+check_fails "missing: NotFound" 'Error from server \(NotFound\): configmaps "none" not found' k get configmap none
 check "merge patch" k patch configmap one --type=merge -p '{"data":{"b":"2","a":null}}'
 check_output "merge patch: null removes" '^\{"b":"2"\}$' k get configmap one -o jsonpath='{.data}'
 check "JSON patch" k patch configmap one --type=json -p '[{"op":"test","path":"/data/b","value":"2"},{"op":"add","path":"/data/c","value":"3"}]'
-check_output "JSON patch: a failed test changes nothing" 'The request is invalid' k patch configmap one --type=json -p '[{"op":"test","path":"/data/b","value":"x"},{"op":"remove","path":"/data/c"}]'
+check_fails "JSON patch: a failed test changes nothing" 'The request is invalid' k patch configmap one --type=json -p '[{"op":"test","path":"/data/b","value":"x"},{"op":"remove","path":"/data/c"}]'
 check_output "after the failed patch" '"c":"3"' k get configmap one -o jsonpath='{.data}'
 rv=$(k get configmap one -o jsonpath='{.metadata.resourceVersion}')
 k label configmap one team=red >/dev/null
@@ -49,11 +49,11 @@ check_output "label selector finds" '^configmap/one$' k get configmap -l team=re
 check_output "set-based selector" '^configmap/one$' k get configmap -l 'team in (red,blue),!x' -o name
 check_output "label selector excludes" 'No resources found' k get configmap -l team=blue
 check_output "field selector" '^configmap/one$' k get configmap --field-selector metadata.name=one -o name
-check_output "unknown field selector: 400" '"spec.x" is not a known field selector' k get configmap --field-selector spec.x=1
+check_fails "unknown field selector: 400" '"spec.x" is not a known field selector' k get configmap --field-selector spec.x=1
 check "replace" bash -c "'$KUBECTL' get configmap one -o yaml | sed 's/team: red/team: green/' | '$KUBECTL' replace -f -"
 check "delete" k delete configmap one
 check_output "server dry run stores nothing" 'created \(server dry run\)' k create configmap dry --from-literal=a=1 --dry-run=server
-check_output "after the dry run" 'not found' k get configmap dry
+check "after the dry run" not_found k get configmap dry
 check_output "generateName" 'gen-[bcdfghjklmnpqrstvwxz2456789]{5}' status POST /api/v1/namespaces/default/configmaps "${JSON[@]}" -d '{"metadata":{"generateName":"gen-"}}'
 for i in 1 2 3 4 5; do k create configmap "page-$i" --from-literal=i=$i >/dev/null; k label configmap "page-$i" page=y >/dev/null; done
 check_equal "pages of two are the whole list" "page-1 page-2 page-3 page-4 page-5" \
@@ -108,9 +108,9 @@ check_output "still alive after all that" '^ok$' "${CURL[@]}" "$API/healthz"
 
 # --- who may do what -------------------------------------------------------------------------------
 check_output "no certificate: refused" '"code": *40[13]' curl -sS --cacert "$work/cp/pki/ca.crt" "$API/api/v1/namespaces/default/secrets"
-check_output "unknown user: Forbidden" 'User "nobody" cannot list resource "secrets"' \
+check_fails "unknown user: Forbidden" 'User "nobody" cannot list resource "secrets"' \
     "$KUBECTL" --kubeconfig "$work/cp/pki/nobody.kubeconfig" get secrets
-check_output "the scheduler may not read secrets" 'cannot list resource "secrets"' \
+check_fails "the scheduler may not read secrets" 'cannot list resource "secrets"' \
     "$KUBECTL" --kubeconfig "$work/cp/pki/scheduler.kubeconfig" get secrets
 check "the scheduler lists pods" "$KUBECTL" --kubeconfig "$work/cp/pki/scheduler.kubeconfig" get pods -A
 check_output "health without a certificate" '^ok$' curl -sS --cacert "$work/cp/pki/ca.crt" "$API/healthz"
@@ -133,9 +133,9 @@ duplicates() { jq -er "$1" <<<"$services" | sort | uniq -d; }
 check_empty "no cluster IP twice" duplicates '.items[].spec.clusterIP'
 check_empty "no node port twice" duplicates '.items[].spec.ports[].nodePort // empty'
 ip=$(jq -r '.items[]|select(.metadata.name=="sa-1").spec.clusterIP' <<<"$services")
-check_output "an address in use is refused" 'provided IP is already allocated' k create service clusterip taken --clusterip="$ip" --tcp=80
+check_fails "an address in use is refused" 'provided IP is already allocated' k create service clusterip taken --clusterip="$ip" --tcp=80
 check "a deleted service gives its address back" bash -c "'$KUBECTL' delete svc sa-1 && '$KUBECTL' create service clusterip taken --clusterip=$ip --tcp=80"
-check_output "cluster IP is immutable" 'spec.clusterIPs?(\[0\])?: Invalid value' k patch svc taken -p '{"spec":{"clusterIP":"10.96.9.9","clusterIPs":["10.96.9.9"]}}'
+check_fails "cluster IP is immutable" 'spec.clusterIPs?(\[0\])?: Invalid value' k patch svc taken -p '{"spec":{"clusterIP":"10.96.9.9","clusterIPs":["10.96.9.9"]}}'
 
 # --- media types ------------------------------------------------------------------------------------
 PB=application/vnd.kubernetes.protobuf
@@ -164,8 +164,8 @@ k patch configmap fin --type=merge -p '{"metadata":{"finalizers":["example.com/h
 check "delete of an object with a finalizer" k delete configmap fin --wait=false
 check_output "it lingers with a deletionTimestamp" '^20..-' k get configmap fin -o jsonpath='{.metadata.deletionTimestamp}'
 k patch configmap fin --type=merge -p '{"metadata":{"finalizers":null}}' >/dev/null
-check_output "the last finalizer's removal ends it" 'not found' k get configmap fin
-check_output "kube-system cannot be deleted" 'forbidden' k delete ns kube-system
+check "the last finalizer's removal ends it" not_found k get configmap fin
+check_fails "kube-system cannot be deleted" 'forbidden' k delete ns kube-system
 
 # --- kills: nothing acknowledged is lost ---------------------------------------------------------------
 writer() {
@@ -200,7 +200,7 @@ check "the apiserver is back" eventually 15 "${CURL[@]}" -f "$API/readyz"
 touch "$work/stop"
 wait $writer_pid
 "${CURL[@]}" "$API$CM?resourceVersion=" | jq -r '.items[].metadata.name' | sort >"$work/present"
-check_equal "no acknowledged write is lost ($(wc -l <"$work/acknowledged") writes)" "" "$(sort "$work/acknowledged" | comm -23 - "$work/present" | head)"
+check_empty "no acknowledged write is lost ($(wc -l <"$work/acknowledged") writes)" comm -23 <(sort "$work/acknowledged") "$work/present"
 control_plane_kill "${CP_MEMBER[@]}" "${CP_APISERVER[@]}"
 for i in 0 1 2; do control_plane_member $i; done
 for i in 0 1; do control_plane_apiserver $i; done

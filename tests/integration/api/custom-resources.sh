@@ -89,15 +89,15 @@ check_equal "nor any field of an object that may be anything" 'type,x-kubernetes
 check_output "describe" 'Width: +40' k -n t describe shelf a
 check_output "a merge patch" 'patched' k -n t patch shelf a --type=merge -p '{"spec":{"width":50}}'
 check_output "a JSON patch" 'patched' k -n t patch shelf a --type=json -p '[{"op":"add","path":"/spec/label","value":"b1"}]'
-check_output "a strategic patch is refused" 'application/merge-patch\+json|strategic merge patch is not supported|UnsupportedMediaType|unsupported' k -n t patch shelf a --type=strategic -p '{"spec":{"width":51}}'
+check_fails "a strategic patch is refused" 'application/merge-patch\+json|strategic merge patch is not supported|UnsupportedMediaType|unsupported' k -n t patch shelf a --type=strategic -p '{"spec":{"width":51}}'
 check_output "apply changes what changed" 'configured' apply '{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: a, labels: {x: z}}, spec: {width: 60, books: [{title: one}]}}' k
 check_equal "generation counts" 4 "$(k -n t get shelf a -o jsonpath='{.metadata.generation}')"
 check_equal "what apply no longer says is gone" '60 ' "$(k -n t get shelf a -o jsonpath='{.spec.width} {.spec.tags}')"
-check_output "an unknown field is refused" 'unknown field "spec.colour"' apply '{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: b}, spec: {width: 4, colour: red}}' k
+check_fails "an unknown field is refused" 'unknown field "spec.colour"' apply '{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: b}, spec: {width: 4, colour: red}}' k
 LAST=$(k -n t create --validate=warn -f - <<<'{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: pruned}, spec: {width: 4, colour: red}}' 2>&1)
 check_output "an unknown field is warned of" 'Warning: unknown field "spec.colour"' printf '%s\n' "$LAST"
 check_empty "and pruned" k -n t get shelf pruned -o jsonpath='{.spec.colour}'
-refused() { check_output "$1" "$2" apply "{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: bad}, spec: $3}" k; }
+refused() { check_fails "$1" "$2" apply "{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: bad}, spec: $3}" k; }
 refused "a missing field" 'spec.width: Required value' '{wood: oak}'
 refused "a wrong type" 'spec.width: Invalid value: "string": spec.width in body must be of type integer: "string"' '{width: wide}'
 refused "too small" 'spec.width: Invalid value: 0: spec.width in body should be greater than or equal to 1' '{width: 0}'
@@ -116,7 +116,7 @@ ssa() { k -n t apply --server-side --field-manager="$1" "${@:3}" -f - <<<"{apiVe
 ssa me '{width: 61, books: [{title: one}], tags: {k: v}}' >/dev/null
 check_output "server-side apply" 'serverside-applied' ssa other '{books: [{title: two, pages: 3}]}'
 check_equal "merges lists by key" 'one two 61' "$(k -n t get shelf s -o jsonpath='{.spec.books[*].title} {.spec.width}')"
-check_output "and knows conflicts" 'conflict with "me": .spec.width' ssa other '{width: 62, books: [{title: two, pages: 3}]}'
+check_fails "and knows conflicts" 'conflict with "me": .spec.width' ssa other '{width: 62, books: [{title: two, pages: 3}]}'
 ssa me '{width: 61}' >/dev/null
 check_equal "what its owner says no more is gone" 'two ' "$(k -n t get shelf s -o jsonpath='{.spec.books[*].title} {.spec.tags}')"
 ssa other '{width: 62, wood: pine}' --force-conflicts >/dev/null
@@ -124,7 +124,7 @@ check_equal "forced" '62 pine ' "$(k -n t get shelf s -o jsonpath='{.spec.width}
 ssa me '{width: 62, extra: {a: {b: 1}}}' --force-conflicts >/dev/null
 check_output "what has no schema is merged by its members" 'serverside-applied' ssa other '{extra: {a: {c: 2}}}'
 check_equal "each with its owner" '{"b":1,"c":2}' "$(k -n t get shelf s -o jsonpath='{.spec.extra.a}')"
-check_output "apply minds unknown fields" '\.colour: field not declared in schema' apply '{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: s}, colour: red, spec: {width: 4}}' server_side
+check_fails "apply minds unknown fields" '\.colour: field not declared in schema' apply '{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: s}, colour: red, spec: {width: 4}}' server_side
 
 # As charts write them: keys without values; numbers of 64 bits; fields to select by.
 check_output "a definition with a rule" 'created|serverside-applied' apply "$(cat <<'END'
@@ -159,11 +159,11 @@ k wait crd/shirts.stable.example.com --for=condition=established --timeout=10s >
 served stable.example.com/v1/shirts
 shirt() { apply "{apiVersion: stable.example.com/v1, kind: Shirt, metadata: {name: $1}, spec: {color: $2, size: $3, resources: , limit: 10%, parts: [{any: {thing: 1}}]}}" "${@:4}"; }
 check_output "an empty key counts as none" created shirt a blue 9007199254740993 k
-check_output "a rule is obeyed" 'spec: Invalid value: failed rule: self.size != 0' shirt c blue 0 k
-check_output "but not in server-side apply, as in Kubernetes" 'spec.resources in body must be of type object: "null"' shirt b green 7 server_side
+check_fails "a rule is obeyed" 'spec: Invalid value: failed rule: self.size != 0' shirt c blue 0 k
+check_fails "but not in server-side apply, as in Kubernetes" 'spec.resources in body must be of type object: "null"' shirt b green 7 server_side
 check_equal "numbers and what has no schema are kept" '9007199254740993 1' "$(k -n t get shirt a -o jsonpath='{.spec.size} {.spec.parts[0].any.thing}')"
 check_equal "objects are selected by their fields" 'a ' "$(k -n t get shirts --field-selector spec.color=blue,spec.size!=7 -o jsonpath='{.items[*].metadata.name}') $(k -n t get shirts --field-selector spec.color=red -o name)"
-check_output "by those that the definition names" 'field label not supported: spec.limit' k -n t get shirts --field-selector spec.limit=1
+check_fails "by those that the definition names" 'field label not supported: spec.limit' k -n t get shirts --field-selector spec.limit=1
 check_output "explain has the usual words" 'Kind is a string value representing the REST resource' k explain shirt.kind
 k delete crd shirts.stable.example.com >/dev/null
 
@@ -207,7 +207,7 @@ check_equal "a restarted apiserver has it all" 60 "$(k -n t get shelf a -o jsonp
 definition() { # plural, kind, group, schema, more of names
     echo "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: $1.$3}, spec: {group: $3, scope: Cluster, names: {plural: $1, kind: $2${5:-}}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: $4}}]}}"
 }
-bad() { check_output "$1" "$2" apply "$(definition xs X x.example.com "$3")" k; }
+bad() { check_fails "$1" "$2" apply "$(definition xs X x.example.com "$3")" k; }
 ROOT='spec.validation.openAPIV3Schema'
 bad "a schema without types" "$ROOT.properties\[a\].type: Required value: must not be empty for specified object fields" '{type: object, properties: {a: {}}}'
 bad "a root that is no object" "$ROOT.type: Invalid value: \"string\": must be object at the root" '{type: string}'
@@ -215,7 +215,7 @@ bad "a list without items" "$ROOT.properties\[a\].items: Required value: must be
 bad "a default that does not fit" "$ROOT.properties\[a\].default: Invalid value" '{type: object, properties: {a: {type: integer, default: x}}}'
 bad "a key that may be missing" 'it must have a default or be a required property' '{type: object, properties: {a: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [k], items: {type: object, properties: {k: {type: string}}}}}}'
 bad "a pattern that is none" 'must be a valid regular expression' '{type: object, properties: {a: {type: string, pattern: "("}}}'
-check_output "Kubernetes' own groups want an approval" 'protected groups must have approval annotation' apply "$(definition xs X x.k8s.io '{type: object}')" k
+check_fails "Kubernetes' own groups want an approval" 'protected groups must have approval annotation' apply "$(definition xs X x.k8s.io '{type: object}')" k
 # Two of one kind.
 apply "$(definition firsts Thing dup.example.com '{type: object}')" k >/dev/null
 k wait crd/firsts.dup.example.com --for=condition=established --timeout=10s >/dev/null
@@ -227,7 +227,7 @@ check "until the name is free" k wait crd/seconds.dup.example.com --for=conditio
 served dup.example.com/v1/seconds
 check "then it is" k get sec
 k delete crd seconds.dup.example.com >/dev/null
-check_output "a definition must fit its name" 'must be spec.names.plural\+"."\+spec.group' apply '{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: x.y.z}, spec: {group: g.h, scope: Cluster, names: {plural: p, kind: P}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}' k
+check_fails "a definition must fit its name" 'must be spec.names.plural\+"."\+spec.group' apply '{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: x.y.z}, spec: {group: g.h, scope: Cluster, names: {plural: p, kind: P}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}' k
 k -n t patch shelf a --type=merge -p '{"metadata":{"finalizers":["example.com/hold"]}}' >/dev/null
 check_empty "a definition has no finalizer of its own while it lives" k get crd shelves.stable.example.com -o jsonpath='{.metadata.finalizers}'
 k delete crd shelves.stable.example.com --wait=false >/dev/null

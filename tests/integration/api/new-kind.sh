@@ -13,11 +13,11 @@ apply() { "$kubectl" apply "${@:2}" -f - <<<"# YAML"$'\n'"{apiVersion: coordinat
 patch() { api_get "$baton/$1" '[.spec.runner, .spec.laps, .status.lap]' -X PATCH -H 'Content-Type: application/merge-patch+json' -d "$2"; }
 
 check_output "kubectl explains it" 'Who carries it' "$kubectl" explain baton.spec.runner
-check_output "its rules hold" 'spec.laps: Invalid value: 0' apply '{runner: first, laps: 0}'
-check_output "unknown fields are refused" 'unknown field "spec.lane"' apply '{runner: first, lane: 1}'
+check_fails "its rules hold" 'spec.laps: Invalid value: 0' apply '{runner: first, laps: 0}'
+check_fails "unknown fields are refused" 'unknown field "spec.lane"' apply '{runner: first, lane: 1}'
 check_output "it is applied" 'serverside-applied' apply '{runner: first, color: Red}' --server-side
 check_output "it has its columns" '^a +first$' "$kubectl" get batons
-check_output "what may not change stays" 'spec.color: .*immutable' apply '{runner: first, color: Blue}' --server-side
+check_fails "what may not change stays" 'spec.color: .*immutable' apply '{runner: first, color: Blue}' --server-side
 all='{"spec":{"runner":"second","laps":9},"status":{"lap":2}}'
 check_equal "a subresource changes its own part, and defaults are there" '["second",4,null]' "$(patch handover "$all")"
 check_equal "so does status" '["second",4,2]' "$(patch status "$all")"

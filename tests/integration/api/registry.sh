@@ -230,7 +230,7 @@ rv=$(k get deployment app -o jsonpath='{.metadata.resourceVersion}')
 k apply --server-side -f "$work/app.yaml" >/dev/null
 check_equal "applied again nothing changes" "$rv" "$(k get deployment app -o jsonpath='{.metadata.resourceVersion}')"
 k scale deployment app --replicas=3 >/dev/null
-check_output "a conflict names who owns what" 'Apply failed with 1 conflict: conflict with "kubectl[^"]*" with subresource "scale" using apps/v1: .spec.replicas' k apply --server-side -f "$work/app.yaml"
+check_fails "a conflict names who owns what" 'Apply failed with 1 conflict: conflict with "kubectl[^"]*" with subresource "scale" using apps/v1: .spec.replicas' k apply --server-side -f "$work/app.yaml"
 check "force takes it" k apply --server-side --force-conflicts -f "$work/app.yaml"
 check_equal "... and sets it" 1 "$(k get deployment app -o jsonpath='{.spec.replicas}')"
 check "another manager adds a container, in YAML" bash -c "printf 'apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: app}\nspec: {template: {spec: {containers: [{name: side, image: two}]}}}\n' | curl -sSf -o /dev/null --cacert '$work/cp/pki/ca.crt' --cert '$work/cp/pki/admin.crt' --key '$work/cp/pki/admin.key' -X PATCH -H 'Content-Type: application/apply-patch+yaml' --data-binary @- '$API$DEPLOYMENTS/app?fieldManager=other'"
@@ -248,8 +248,8 @@ check "a body in YAML" bash -c "sed 's/name: app,/name: yaml,/' '$work/app.yaml'
 # --- who --------------------------------------------------------------------------------------------
 check_output "who am I" 'kubernetes-admin' k auth whoami
 check_output "may I" '^yes$' k auth can-i delete nodes
-check_output "may another" '^no$' k auth can-i delete nodes --as jane
-check_output "as another" 'User "jane" cannot list resource "pods" in API group "" in the namespace "default"' k get pods --as jane
+check_fails "may another" '^no$' k auth can-i delete nodes --as jane
+check_fails "as another" 'User "jane" cannot list resource "pods" in API group "" in the namespace "default"' k get pods --as jane
 check_output "nobody may be another" 'User \\"nobody\\" cannot impersonate-on:user-info:get path \\"/api\\".* 403' \
     curl -sS --cacert "$work/cp/pki/ca.crt" --cert "$work/cp/pki/nobody.crt" --key "$work/cp/pki/nobody.key" -H 'Impersonate-User: jane' -w ' %{http_code}\n' -A test "$API/api"
 check_output "a bad token is no anonymous" 'Unauthorized.* 401' curl -sS --cacert "$work/cp/pki/ca.crt" -H 'Authorization: Bearer x' -A test -w ' %{http_code}\n' "$API/healthz"

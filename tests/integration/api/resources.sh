@@ -124,7 +124,7 @@ check_output "status is written through /status only" '^7$' \
     bash -c "'$KUBECTL' -n t patch sts x --subresource=status --type=merge -p '{\"status\":{\"replicas\":7}}' >/dev/null; '$KUBECTL' -n t get sts x -o jsonpath='{.status.replicas}'"
 
 refused() { # what, regular expression, YAML
-    check_output "$1" "$2" apply "$3"
+    check_fails "$1" "$2" apply "$3"
 }
 refused "a job may not restart always" 'spec.template.spec.restartPolicy: Required value: valid values: "OnFailure", "Never"' \
     "{apiVersion: batch/v1, kind: Job, metadata: {name: bad}, spec: {template: {$POD}}}"

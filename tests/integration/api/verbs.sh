@@ -130,7 +130,7 @@ revision=$(c GET "$N?limit=1" | jq -r .metadata.resourceVersion)
 (sleep 1; c PATCH "$N/c4" -H "$MERGE" -d '{"data":{"over":"websocket"}}' >/dev/null) &
 check_equal "also from a revision on" 'MODIFIED websocket' "$(up_to 15 '^text ' tests/tools/websocket "$API$N?watch=1&resourceVersion=$revision&fieldSelector=metadata.name%3Dc4" \
     "$CP_DIR"/pki/{ca.crt,admin.crt,admin.key} | sed -n 's/^text //p' | jq -r '"\(.type) \(.object.data.over)"')"
-check_output "errors come as answers, not as messages" 'Handshake status 422' over_websocket "$N?watch=1&sendInitialEvents=true"
+check_fails "errors come as answers, not as messages" 'Handshake status 422' over_websocket "$N?watch=1&sendInitialEvents=true"
 check_output "one connection carries a watch and what follows it" '^4$' bash -c "printf '%s\r\n' 'GET /api/v1/namespaces/default HTTP/1.1' 'Host: a' '' 'GET $N?watch=1&timeoutSeconds=1 HTTP/1.1' 'Host: a' '' 'GET /version HTTP/1.1' 'Host: a' '' 'GET /readyz HTTP/1.1' 'Host: a' 'Connection: close' '' | timeout $((10 * PATIENCE)) openssl s_client -quiet -ign_eof -connect '${API#https://}' -CAfile '$CP_DIR/pki/ca.crt' -cert '$CP_DIR/pki/admin.crt' -key '$CP_DIR/pki/admin.key' 2>/dev/null | grep -ao 'HTTP/1.1 200' | wc -l"
 
 # --- server-side apply ---

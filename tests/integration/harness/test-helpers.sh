@@ -32,6 +32,27 @@ verdict true lacks b program 0 a
 verdict false lacks b printf 'a\nb'
 verdict false lacks b program 1 a
 verdict false lacks '(' program 0 a
+verdict false check what
+verdict false fails_with 'denied|' program 1
+verdict true check_output what early program 0 deployment/early
+verdict false check_output what early program 1 '' 'deployments.apps "early" not found'
+verdict false check_output what late program 0 deployment/early
+verdict false check_output what '^' program 0 anything
+verdict true check_equal what a a
+verdict false check_equal what '' ''
+verdict true eventually_output 0 ready program 0 ready
+verdict false eventually_output 0 ready program 0 pending
+verdict false eventually_output 0 ready program 1 ready
+verdict true up_to 10 '^2$' seq 3
+verdict false up_to 10 '^4$' seq 3
+at_once() { PATIENCE=0 "$@"; }
+verdict true at_once comes_to what ready program 0 ready
+verdict false at_once comes_to what ready program 1 ready
+with_sums_of() { FAILED=0 && add_checks_of "$@" && finish; }
+verdict true with_sums_of program 0 '1 passed, 0 failed'
+verdict false with_sums_of program 1 '1 passed, 0 failed'
+verdict false with_sums_of program 0 '1 passed, 1 failed'
+verdict false with_sums_of program 0 1
 
 # The forms are in a data file, where the lint check does not look by itself.
 while read -r kind form; do

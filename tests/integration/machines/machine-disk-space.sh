@@ -29,7 +29,7 @@ check_output "pods may use all but 5 GiB of a large disk" "^(995Gi|$((995 << 20)
 
 resize /var/lib/kubelet 40M
 on one fallocate -l 37M /var/lib/kubelet/films
-check "status names the node under pressure" eventually_output 20 '^PROBLEM +nodes +DiskPressure on one,' status_lines
+comes_to "status names the node under pressure" '^PROBLEM +nodes +DiskPressure on one,' status_lines
 check_output "and the disk" '^PROBLEM +disk +/var/lib/kubelet has [0-3] MB free' status_lines
 resize /var/lib/kubelet 1000G
 check "with room again, it finds nothing wrong" eventually 30 on one skiff status

@@ -69,7 +69,7 @@ check_output "and asks it directly" '^nameserver 127.0.0.1$' k exec host -- cat 
 on one systemctl restart skiff-kubelet
 comes_to "names resolve after a restart of the kubelet" 203.0.113.2 look_up client scanner
 set_resolver '# offline'
-comes_to "without a name server, they do not exist" NXDOMAIN look_up client
+check "without a name server, they do not exist" eventually 20 fails_with NXDOMAIN look_up client
 set_resolver 'nameserver 192.0.2.1'
 comes_to "until there is one again" 203.0.113.1 look_up client
 finish

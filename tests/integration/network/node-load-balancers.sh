@@ -13,8 +13,8 @@ published() { api_get "/api/v1/namespaces/default/services/$1" '.status.loadBala
 warnings() { api_get /api/v1/namespaces/default/events ".items[] | select(.involvedObject.name == \"$1\" and .type == \"Warning\") | .message"; }
 balancer() { add_service "$1" LoadBalancer "$2" 10.244.11.2 a1 "${3:-}"; }
 
-check_output "it excludes a pool" 'cannot be used together' "${manager[@]}" --kubeconfig=x --load-balancer-ip-range=192.0.2.0/24
-check_output "a malformed reserved port is refused" 'ssh.* is not a port' "${manager[@]}" --kubeconfig=x --load-balancer-reserved-ports=22,ssh
+check_fails "it excludes a pool" 'cannot be used together' "${manager[@]}" --kubeconfig=x --load-balancer-ip-range=192.0.2.0/24
+check_fails "a malformed reserved port is refused" 'ssh.* is not a port' "${manager[@]}" --kubeconfig=x --load-balancer-reserved-ports=22,ssh
 
 add_link 1
 add_link 2

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/pod-network/machines.sh"
 
 echo "flags"
-check_output "an unknown backend is refused" 'gre.* is none of auto, direct, vxlan and wireguard' build/bin/kube-proxy --pod-network-backend=gre
+check_fails "an unknown backend is refused" 'gre.* is none of auto, direct, vxlan and wireguard' build/bin/kube-proxy --pod-network-backend=gre
 check_fails "so is WireGuard without the pods' range" 'wireguard needs --cluster-cidr' build/bin/kube-proxy --pod-network-backend=wireguard --cluster-cidr=
 
 for link in 1 2 3; do add_link $link; done
@@ -128,7 +128,7 @@ check "and none of it stays" eventually 10 lacks 'outdated|10\.244\.21\.77|18081
 
 echo "beside Docker's FORWARD policy"
 on a1 iptables-restore <<<$'*filter\n:FORWARD DROP\n:DOCKER-USER -\n-A FORWARD -j DOCKER-USER\nCOMMIT'
-check_output "it drops pod traffic" 'Timeout|timed out' get p1 10.244.21.2:8080
+check_fails "it drops pod traffic" 'Timeout|timed out' get p1 10.244.21.2:8080
 on a1 iptables -I DOCKER-USER -s 10.244.0.0/16 -j ACCEPT
 on a1 iptables -I DOCKER-USER -d 10.244.0.0/16 -j ACCEPT
 works_again "with the documented rules"

@@ -52,8 +52,8 @@ E compaction $(($(revision) - 12)) >/dev/null
 for i in $(seq 5); do E put "k/$i" "later $i" >/dev/null; done
 E del t/1 >/dev/null
 check_like_etcd "after a compaction"
-check_output "a compacted revision has no sum" "required revision has been compacted" ctl 1 endpoint hashkv --rev=5
-check_output "nor has one to come" "required revision is a future revision" ctl 1 endpoint hashkv --rev=100000
+check_fails "a compacted revision has no sum" "required revision has been compacted" ctl 1 endpoint hashkv --rev=5
+check_fails "nor has one to come" "required revision is a future revision" ctl 1 endpoint hashkv --rev=100000
 check_empty "no alarm" E alarm list
 
 # --- a follower is damaged ---
@@ -77,13 +77,13 @@ compact >/dev/null
 check "after a compaction the alarm is raised" eventually 20 raised
 check_equal "it names the member" "$(printf 'memberID:%u alarm:CORRUPT' "0x$(id "$victim")")" "$(E alarm list | xargs)"
 for i in 1 2 3; do
-    check_output "no put at member $i" "etcdserver: corrupt cluster" ctl $i put x y
+    check_fails "no put at member $i" "etcdserver: corrupt cluster" ctl $i put x y
 done
-check_output "no deletion" "etcdserver: corrupt cluster" E del precious
-check_output "no transaction" "etcdserver: corrupt cluster" bash -c "printf '\nput x y\n\n\n' | etcdctl txn"
-check_output "no lease" "etcdserver: corrupt cluster" E lease grant 10
-check_output "no revocation" "etcdserver: corrupt cluster" E lease revoke "$lease"
-check_output "no compaction" "etcdserver: corrupt cluster" compact
+check_fails "no deletion" "etcdserver: corrupt cluster" E del precious
+check_fails "no transaction" "etcdserver: corrupt cluster" bash -c "printf '\nput x y\n\n\n' | etcdctl txn"
+check_fails "no lease" "etcdserver: corrupt cluster" E lease grant 10
+check_fails "no revocation" "etcdserver: corrupt cluster" E lease revoke "$lease"
+check_fails "no compaction" "etcdserver: corrupt cluster" compact
 check_equal "the code is etcd's" 15 "$(post 1 kv/put '{"key":"eA==","value":"eA=="}' | jq .code)"
 check_equal "reads go on" $secret "$(ctl "$leader" get precious --print-value-only)"
 check_equal "health tells" "ALARM CORRUPT" "$("${CURL[@]}" "$(client "$other")/health" | jq -r .reason)"

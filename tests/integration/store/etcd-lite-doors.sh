@@ -94,7 +94,7 @@ check "the data is where they say" test -e "$DIR/by-environment/member/identity.
 check "and nowhere else" test ! -e "$DIR/default.etcd"
 check_output "a flag wins, and says so" "that a flag overrides.*ETCD_LISTEN_PEER_URLS" cat "$DIR/env.log"
 check_output "what is not known is told" "unknown environment variable.*ETCD_COLOUR" cat "$DIR/env.log"
-check_output "a bad value names the variable" "ETCD_HEARTBEAT_INTERVAL.*must be an integer" env ETCD_HEARTBEAT_INTERVAL=soon "$lite" --data-dir "$DIR/none"
+check_fails "a bad value names the variable" "ETCD_HEARTBEAT_INTERVAL.*must be an integer" env ETCD_HEARTBEAT_INTERVAL=soon "$lite" --data-dir "$DIR/none"
 
 # --- etcd's own data directory ---
 store_begin_plain() { STORE_SCHEME=http STORE_TLS=() CURL=(curl -s); unset ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY; }

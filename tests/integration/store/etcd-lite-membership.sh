@@ -57,15 +57,15 @@ for w in 1 2 3; do
     writers+=($!) others+=($!)
 done
 check "writes" writes_go_on 10
-check_output "the last member cannot be removed" "re-configuration failed due to not enough started members" etcdctl member remove "$(id m1)"
-check_output "no such member" "member not found" etcdctl member remove 1234
-check_output "update no such member" "member not found" etcdctl member update 1234 --peer-urls "$(peer 9)"
-check_output "promote a voter" "can only promote a learner member" etcdctl member promote "$(id m1)"
+check_fails "the last member cannot be removed" "re-configuration failed due to not enough started members" etcdctl member remove "$(id m1)"
+check_fails "no such member" "member not found" etcdctl member remove 1234
+check_fails "update no such member" "member not found" etcdctl member update 1234 --peer-urls "$(peer 9)"
+check_fails "promote a voter" "can only promote a learner member" etcdctl member promote "$(id m1)"
 
 # --- 1 -> 3 ---
 check_output "a voter is added" 'ETCD_INITIAL_CLUSTER_STATE="existing"' etcdctl member add m2 --peer-urls "$(peer 2)"
 check_output "it is listed as not started" "unstarted, , $(peer 2)" etcdctl member list
-check_output "another while it has not started" "re-configuration failed due to not enough started members" etcdctl member add m3 --peer-urls "$(peer 3)"
+check_fails "another while it has not started" "re-configuration failed due to not enough started members" etcdctl member add m3 --peer-urls "$(peer 3)"
 check_output "a URL that is none" "given member URLs are invalid" post 1 cluster/member/add '{"peerURLs":["nonsense"]}'
 check_output "no URL" "given member URLs are invalid" post 1 cluster/member/add '{}'
 check "until it starts it is needed for nothing" writes_go_on 5
@@ -81,20 +81,20 @@ check "it votes" eventually 10 two_vote
 learner_added() { post 1 cluster/member/add "{\"peerURLs\":[\"$(peer 3)\"],\"isLearner\":true}" | grep '"isLearner":true'; }
 check "a learner is added, over JSON" eventually 10 learner_added
 catch_up 1 2
-check_output "the peer URL of another" "Peer URLs already exists" etcdctl member add m9 --peer-urls "$(peer 2)"
-check_output "a second learner" "too many learner members in cluster" etcdctl member add m4 --learner --peer-urls "$(peer 4)"
-check_output "promoted before it has started" "can only promote a learner member which is in sync with leader" etcdctl member promote "$(id_by_url 3)"
+check_fails "the peer URL of another" "Peer URLs already exists" etcdctl member add m9 --peer-urls "$(peer 2)"
+check_fails "a second learner" "too many learner members in cluster" etcdctl member add m4 --learner --peer-urls "$(peer 4)"
+check_fails "promoted before it has started" "can only promote a learner member which is in sync with leader" etcdctl member promote "$(id_by_url 3)"
 store_start 3 --initial-cluster "$(cluster 1 2 3)" --initial-cluster-state existing
 named3() { [ -n "$(id m3)" ]; }
 check "the learner joins" eventually 10 named3
 catch_up 1 2
 comes_to "status tells a learner" '"isLearner":true' post 3 maintenance/status '{}'
-check_output "a learner takes no writes" "rpc not supported for learner" at 3 put x y
+check_fails "a learner takes no writes" "rpc not supported for learner" at 3 put x y
 check_output "nor watches by JSON" "rpc not supported for learner" post 3 watch '{"create_request":{"key":"eA=="}}'
 check_output "a learner serves what it has" '"count"' post 3 kv/range '{"key":"dw==","range_end":"eA==","serializable":true,"count_only":true}'
 promoted() { etcdctl member promote "$(id m3)"; }
 check "it is promoted" eventually 10 promoted
-check_output "and then it is none" "can only promote a learner member" etcdctl member promote "$(id m3)"
+check_fails "and then it is none" "can only promote a learner member" etcdctl member promote "$(id m3)"
 endpoints 1 2 3
 catch_up 1 2 3
 check_equal "three members" "m1 m2 m3" "$(names)"
@@ -137,7 +137,7 @@ check_output "elect" '^me$' up_to 10 '^me$' etcdctl elect -l office
 check_output "update peer URLs" "updated in cluster" etcdctl member update "$(id m2)" --peer-urls "$(peer 2),$(peer 12)"
 catch_up 1 2 3 4 5
 check_output "they are listed" "$(peer 2),$(peer 12)" etcdctl member list
-check_output "another member's URL" "Peer URLs already exists" etcdctl member update "$(id m2)" --peer-urls "$(peer 3)"
+check_fails "another member's URL" "Peer URLs already exists" etcdctl member update "$(id m2)" --peer-urls "$(peer 3)"
 
 # --- a dead member is replaced by one with a new disk ---
 victim=$(($(leader) % 5 + 1))

@@ -24,7 +24,7 @@ compare() { # A B REVISION: the second has all that the first had at the revisio
     for r in 400 220 130; do same "history at $r" "$1" "$2" get "" --prefix --rev="$r"; done
     check_equal "revisions and versions of keys" "$(at "$1" get k/ --prefix --rev="$3" -w json | jq -c '[.kvs[] | [.create_revision, .mod_revision, .version]]')" \
         "$(at "$2" get k/ --prefix --rev="$3" -w json | jq -c '[.kvs[] | [.create_revision, .mod_revision, .version]]')"
-    check_output "what was compacted is gone" "required revision has been compacted" at "$2" get k/1 --rev=50
+    check_fails "what was compacted is gone" "required revision has been compacted" at "$2" get k/1 --rev=50
     check_output "leases and their keys" "lease $lease granted with TTL\(5000s\), remaining\([0-9]+s\), attached keys\(\[leased\]\)" at "$2" lease timetolive "$lease" --keys
 }
 

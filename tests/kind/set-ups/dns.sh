@@ -44,7 +44,7 @@ set_up_istio_ipv6() {
         sed 's/kubernetes cluster\.local/& internal/; /fallthrough/d; /forward . \/etc\/resolv.conf$/d; /loop$/d' | kubectl apply -f -
     start_client
     resolves kubernetes.default.svc.cluster.local fd00:10:96::1
-    prints NXDOMAIN in_client nslookup anything.internal
+    eventually 15 fails_with NXDOMAIN in_client nslookup anything.internal
 }
 
 set_up_knative_func() {
