@@ -1,5 +1,5 @@
 """For tests in Python: a client of one apiserver, and checks that print as those of tests/lib.sh do."""
-import atexit, collections, http.client, json, os, ssl, sys, time
+import atexit, collections, http.client, json, os, ssl, sys, time, traceback
 
 Answer = collections.namedtuple("Answer", "status body warnings")
 MERGE = "application/merge-patch+json"
@@ -53,7 +53,9 @@ def eventually(condition):
 def check(what, good, detail="", quiet=False):
     counts[bool(good)] += 1
     if not good:
-        print(f"  FAIL  {what}\n        {detail}", flush=True)
+        callers = [frame for frame in reversed(traceback.extract_stack()) if frame.filename != __file__]
+        places = "".join(f"        | at {os.path.relpath(frame.filename)}:{frame.lineno}\n" for frame in callers)
+        print(f"  FAIL  {what}\n{places}        {detail}", flush=True)
     elif not quiet:
         print(f"  ok    {what}", flush=True)
 

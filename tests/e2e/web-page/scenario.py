@@ -410,7 +410,7 @@ def main():
             try:
                 function(page)
             except AssertionError as error:
-                print(f"  FAIL  {what}\n        | line {error.__traceback__.tb_next.tb_lineno}: {str(error)[:1500]}", flush=True)
+                print(f"  FAIL  {what}\n        | at {os.path.relpath(__file__)}:{error.__traceback__.tb_next.tb_lineno}\n        | {str(error)[:1500]}", flush=True)
                 page.press(Keys.ESCAPE)
             else:
                 print(f"  ok    {what}", flush=True)

@@ -19,7 +19,7 @@ cleanup() {
 trap cleanup EXIT
 
 ok() { passed=$((passed + 1)); }
-bad() { failed=$((failed + 1)); echo "FAILED: $*"; }
+bad() { failed=$((failed + 1)); printf '  FAIL  %s\n        | at %s:%s\n' "$*" "$0" "${BASH_LINENO[-2]}"; }
 # check NAME ACTUAL EXPECTED
 check() { if [ "$2" == "$3" ]; then ok; else bad "$1: got '$2', want '$3'"; fi; }
 # like NAME ACTUAL PATTERN

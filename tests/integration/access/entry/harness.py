@@ -17,6 +17,7 @@ import subprocess
 import sys
 import threading
 import time
+import traceback
 
 PROGRAM, FOLDER, STORE_PORT = sys.argv[1], pathlib.Path(sys.argv[2]), int(sys.argv[3])
 OURS = not PROGRAM.endswith("kube-apiserver")
@@ -32,7 +33,11 @@ in_background = concurrent.futures.ThreadPoolExecutor(64).submit
 
 def check(what, got, wanted=True):
     results.append(got == wanted)
-    print(f"  ok    {what}" if got == wanted else f"  FAIL  {what}\n        | wanted: {wanted}\n        | got:    {got}", flush=True)
+    if got == wanted:
+        print(f"  ok    {what}", flush=True)
+    else:
+        places = [f"at {os.path.relpath(frame.filename)}:{frame.lineno}" for frame in traceback.extract_stack()[-2::-1]]
+        print("\n        | ".join([f"  FAIL  {what}", *places, f"wanted: {wanted}", f"got:    {got}"]), flush=True)
 
 
 def observe(what, value):
