@@ -18,6 +18,7 @@
 #   make SAN=thread     ThreadSanitizer build, under build/tsan/
 #   make fuzz           runs every fuzz target (clang's libFuzzer) for FUZZ_SECONDS each, and reports line coverage (TARGETS=... chooses)
 #   make test-sanitizers   the end-to-end and integration suites under each sanitizer (SUITE=... and SANITIZERS=thread choose)
+#   make coverage       line and branch coverage of the product by directory, over all suites (SUITE=... chooses)
 #   make churn          looks for leaks while pods, Services, CRDs and exec sessions come and go for CHURN_SECONDS
 #   make docs           regenerates docs/flags.md from the programs' own tables
 #   make lint           floors and linters as in `make test`, and cppcheck and clang's warnings on all of the product
@@ -49,6 +50,8 @@ SANFLAGS := -fsanitize=fuzzer-no-link,address,undefined -fno-omit-frame-pointer 
 	-fprofile-instr-generate -fcoverage-mapping -D__SANITIZE_ADDRESS__
 OPT := -O1 -g1
 CC := clang
+else ifeq ($(SAN),coverage)
+include tests/coverage/flags.mk
 else
 BUILD := build
 OPT := -O2 # CFLAGS=-g adds debug information, which takes a third longer to build
@@ -208,9 +211,11 @@ lint: all
 	@$(MAKE) --no-print-directory BUILD=build/clang CC=clang WERROR=1 all
 
 CHURN_SECONDS ?= 3600
-.PHONY: churn test-sanitizers
+.PHONY: churn coverage test-sanitizers
 churn: all
 	@tests/churn/run $(CHURN_SECONDS)
+coverage:
+	@tests/coverage/run $(SUITE)
 test-sanitizers:
 	@tests/sanitizers/run $(SUITE)
 

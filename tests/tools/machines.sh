@@ -113,6 +113,7 @@ boot() {
     # Crashes are reported here (tests/tools/faults): every service may write to this unused directory, whatever its unit forbids.
     mkdir dev/hugepages
     [ ! -w "${SKIFF_FAULT_LOG:-}" ] || mount --bind "${SKIFF_FAULT_LOG%/*}" dev/hugepages
+    [ "${SAN:-}" != coverage ] || mount --bind -o X-mount.mkdir "$OLDPWD/build/coverage/counters" dev/hugepages/counters
     mkdir -p .outside
     pivot_root . .outside
     hash -r # Debian 11 has mount in /bin
