@@ -31,7 +31,7 @@ def open_new_files(programs: set[str], files: MemoryFiles) -> None:
 def add_counters(source: BinaryIO, target: Path) -> None:
     counters = array("Q", source.read())
     if target.exists():
-        counters = array("Q", map(sum, zip(counters, array("Q", target.read_bytes()), strict=True)))
+        counters = array("Q", (a + b for a, b in zip(counters, array("Q", target.read_bytes()), strict=True)))
     target.write_bytes(counters.tobytes())
 
 
