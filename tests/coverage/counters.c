@@ -1,7 +1,8 @@
 /* GCC writes coverage counters when a program exits, but services are killed, and many of them do
  * not see the build directory. So all processes of a program count in one shared file, named after
  * its build ID. A process that cannot reach the file, as in a pod, counts in a memory file, which
- * collect.py finds. With SKIFF_WRITE_COVERAGE=1, a program only writes the .gcda files and exits. */
+ * collect.py finds. With SKIFF_WRITE_COVERAGE=1, a program only writes the .gcda files and exits.
+ */
 #include <fcntl.h>
 #include <link.h>
 #include <stdbool.h>
