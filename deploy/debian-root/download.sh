@@ -2,7 +2,10 @@
 # Downloads, verifies and unpacks Debian's packages on a system that may have neither apt nor dpkg. The functions work in the current
 # directory. Sourced after ../lib.sh, never run.
 
-RELEASE=bookworm
+# shellcheck source=../dependencies/downloads.sh
+. "$DEPLOY/dependencies/downloads.sh"
+
+RELEASE=$(listed_version debian-root)
 MIRROR=${DEBIAN_MIRROR:-http://deb.debian.org/debian}
 MIRROR=${MIRROR%/}
 APT_HELPER=/usr/lib/apt/apt-helper
