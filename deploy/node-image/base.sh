@@ -2,35 +2,45 @@
 # The Debian system under a node's programs. Packages are only unpacked, so this needs neither privileges nor an emulator.
 # shellcheck source=dpkg.sh
 . "$DEPLOY/node-image/dpkg.sh"
+# shellcheck source=../dependencies/debian.sh
+. "$DEPLOY/dependencies/debian.sh"
 
 # Debian's essential packages, what kind's own image has, the programs of its etcd pod, and a load balancer.
 BASE_PACKAGES=('?essential' adduser apt conntrack containernetworking-plugins curl e2fsprogs etcd-client ethtool haproxy iproute2 iptables jq login mawk
     mount netbase nfs-common open-iscsi openssl pigz procps runc systemd)
-# User namespaces need the crun of Debian 13, and no stable release has containerd 2 yet. That program needs nothing but the C library.
-BASE_RELEASE=trixie
-CONTAINERD_RELEASE=forky
+# No stable release has containerd 2 yet. That program needs nothing but the C library.
+CONTAINERD_RELEASE=${CONTAINERD_RELEASE:-$(listed_version containerd)}
+if [[ ! $CONTAINERD_RELEASE =~ ^[a-z][a-z-]*$ ]]; then
+    echo "CONTAINERD_RELEASE must be a release of Debian, such as $STABLE_RELEASE, not \"$CONTAINERD_RELEASE\"." >&2
+    exit 2
+fi
 
-# unpack_release DIRECTORY RELEASE APT-ARGUMENT...: adds the packages to the directory, and their package URLs to DIRECTORY.purls.
-unpack_release() (
-    use_own_apt "$1.apt" "$2"
-    (cd "$1.apt/archives" && apt-get -qq "${@:3}" >/dev/null)
+# unpack_downloads DIRECTORY RELEASE: adds the packages in DIRECTORY.apt/archives to the directory, and their URLs to DIRECTORY.purls.
+unpack_downloads() {
+    local deb
     for deb in "$1".apt/archives/*.deb; do
-        [[ $2 == "$CONTAINERD_RELEASE" || ${deb##*/} != containerd_* ]] || continue
         record_package "$deb" "$1.apt"
         install_without_scripts "$deb" "$1"
     done
-    unpacked_purls "$1.apt" "debian-$([[ $2 == "$BASE_RELEASE" ]] && echo 13 || echo 14)" >>"$1.purls"
+    unpacked_purls "$1.apt" "$(distribution_of "$2")" >>"$1.purls"
     rm -rf "$1.apt"
+}
+
+download_base() ( # directory, package...
+    use_own_apt "$1.apt" "$STABLE_RELEASE"
+    require_security_archive "$STABLE_RELEASE"
+    own_apt_get install --yes --download-only --no-install-recommends "${@:2}" >/dev/null
+    rm -f "$1".apt/archives/containerd_*
 )
 
-# Debian's testing release may move on to a C library that the base does not have.
-check_containerd() {
-    local needed present
-    needed=$(dpkg-query --admindir=var/lib/dpkg --show --showformat='${Depends}' containerd | sed -n 's/.*libc6 (>= \([^)]*\)).*/\1/p')
-    present=$(dpkg-query --admindir=var/lib/dpkg --show --showformat='${Version}' libc6)
-    dpkg --compare-versions "$present" ge "$needed" && return
-    echo "The containerd of Debian $CONTAINERD_RELEASE needs libc6 $needed, but Debian $BASE_RELEASE has $present." >&2
-    return 1
+version_in() { dpkg-query --admindir="$1/var/lib/dpkg" --show --showformat='${Version}' "$2"; } # root, package
+
+warn_about_containerd() { # root
+    local version
+    version=$(version_in "$1" containerd)
+    dpkg --compare-versions "$version" ge 2~ ||
+        echo "Warning: the node image has containerd ${version%%[~+-]*}. Without containerd 2, pods cannot use user namespaces" \
+            "(hostUsers: false), recursiveReadOnly mounts or supplementalGroupsPolicy: Strict, and NRI is off." >&2
 }
 
 add_alternative() { # link, program, [suffix of both...]
@@ -84,23 +94,26 @@ trim_base() {
     rm -f usr/lib/systemd/system/{,*.wants/}systemd-journald-audit.socket
 }
 
-# make_base DIRECTORY PACKAGE...: it is kept while these files and the list stay the same. Delete it to get Debian's updates.
+# make_base DIRECTORY PACKAGE...: it is kept while these files, the releases and the list stay the same, unless its containerd is only the
+# fallback. Delete it to get Debian's updates.
 make_base() {
-    local stamp
-    stamp=$({ cat "$DEPLOY"/node-image/{base,dpkg}.sh && echo "${@:2}"; } | sha256sum)
+    local stamp release
+    stamp=$({ cat "$DEPLOY"/node-image/{base,dpkg}.sh && echo "$STABLE_RELEASE $CONTAINERD_RELEASE" "${@:2}"; } | sha256sum)
     [[ ! -d $1 || $(cat "$1.stamp" 2>/dev/null) != "$stamp" ]] || return 0
     echo "fetching Debian's packages for the node image"
     rm -rf "$1"{,.apt,.purls,.stamp}
     mkdir -p "$1"/usr/{bin,sbin,lib,lib64}
     ln -s usr/{bin,sbin,lib,lib64} "$1"
-    unpack_release "$1" $BASE_RELEASE install --yes --download-only --no-install-recommends "${@:2}" "${BASE_PACKAGES[@]}"
-    unpack_release "$1" $CONTAINERD_RELEASE download containerd
+    download_base "$@" "${BASE_PACKAGES[@]}"
+    unpack_downloads "$1" "$STABLE_RELEASE"
+    mkdir -p "$1.apt/archives"
+    release=$(download_or_fall_back containerd "$CONTAINERD_RELEASE" "$(version_in "$1" libc6)" "$1.apt/archives")
+    unpack_downloads "$1" "$release"
     (
         cd "$1" || exit
-        check_containerd
         configure_base
         trim_base
-        prepare_for_apt $BASE_RELEASE
+        prepare_for_apt "$STABLE_RELEASE"
     )
-    echo "$stamp" >"$1.stamp"
+    [[ $release != "$CONTAINERD_RELEASE" ]] || echo "$stamp" >"$1.stamp"
 }

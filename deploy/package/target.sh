@@ -29,6 +29,9 @@ choose_target() {
     SYSROOT=$ROOT/$BUILD/sysroot BIN=$ROOT/$BUILD/bin TOOLS=$ROOT/$BUILD/tools IMAGES=$ROOT/$BUILD/images
 }
 
+# Not $TOOLS/kubectl, which may be the machine's own.
+shipped_kubectl() { echo "$TOOLS/kubectl.package/usr/bin/kubectl"; }
+
 package_version() { echo "${VERSION:-$(<"$ROOT/VERSION")}"; }
 
 # find_library SONAME: its path on a machine of the target architecture.
@@ -87,18 +90,36 @@ bind_to_libraries() {
     done
 }
 
+# debian_sources RELEASE: the lines of a sources.list for that release and its security archive, at this machine's mirrors or else Debian's.
+# An empty RELEASE means this machine's own, with all of its suites.
+debian_sources() {
+    # shellcheck disable=SC2016 # apt's variables
+    apt-get indextargets --format '$(REPO_URI) $(CODENAME) $(LABEL)' 'Origin: Debian' |
+        awk -v other="$1" -v release="${1:-$(debian_release)}" -v keys=/usr/share/keyrings/debian-archive-keyring.gpg '
+            function add(uri, suite, option) { if (!seen[uri, suite]++) print "deb [target=Packages" option "]", uri, suite, "main" }
+            BEGIN { has_security = release !~ /^(sid|unstable)$/ }
+            other == "" { add($1, $2) }
+            NF == 3 && $3 == "Debian" { found_main = 1; if (other) add($1, release) }
+            $3 == "Debian-Security" { found_security = 1; if (other && has_security) add($1, release "-security") }
+            END {
+                if (!found_main) add("http://deb.debian.org/debian", release, " signed-by=" keys)
+                if (!found_security && has_security) add("http://deb.debian.org/debian-security", release "-security", " signed-by=" keys)
+            }'
+}
+
+# The machine's default release may not be among the sources, and apt reads that setting after APT_CONFIG.
+own_apt_get() { apt-get -qq -o APT::Default-Release= "$@"; }
+
+# has_package_list SUITE: after use_own_apt.
+has_package_list() { compgen -G "${APT_CONFIG%/*}/lists/*_dists_$1_main_binary-*" >/dev/null; }
+
 # use_own_apt DIRECTORY [RELEASE]: from now on, apt in this shell sees an empty machine of the target architecture, with this machine's
-# release of Debian or the given one. This machine's package lists and dpkg's architectures stay as they are.
+# release of Debian or the given one, and its security archive. This machine's package lists and dpkg's architectures stay as they are.
+# It fails only if the given release itself is unavailable.
 use_own_apt() {
     mkdir -p "$1"/{lists,archives}/partial
     : >"$1/status"
-    # shellcheck disable=SC2016 # apt's variables
-    if (($# > 1)); then
-        apt-get indextargets --format "deb \$(REPO_URI) $2 main" 'Origin: Debian' 'Label: Debian'
-    else
-        apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) main' 'Origin: Debian'
-    fi | sort -u >"$1/sources.list"
-    [[ -s $1/sources.list ]] || echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian ${2:-$(debian_release)} main" >"$1/sources.list"
+    debian_sources "${2:-}" >"$1/sources.list"
     cat >"$1/apt.conf" <<EOT
 APT::Architecture "$ARCH";
 APT::Architectures { "$ARCH"; };
@@ -109,9 +130,19 @@ Dir::State::status "$1/status";
 Dir::Cache "$1";
 Dir::Etc::SourceList "$1/sources.list";
 Dir::Etc::SourceParts "/dev/null";
+Dir::Etc::Preferences "/dev/null";
+Dir::Etc::PreferencesParts "/dev/null";
 EOT
     export APT_CONFIG=$1/apt.conf
-    apt-get update -qq
+    own_apt_get -o pkgCacheFile::Generate=false update || true
+    [[ -z ${2:-} ]] || has_package_list "$2" || { echo "The package list of Debian $2 cannot be downloaded." >&2 && return 1; }
+}
+
+# For what is shipped; after use_own_apt.
+require_security_archive() {
+    has_package_list "$1-security" && return
+    echo "Debian's security archive, $1-security, cannot be downloaded. Add a mirror of it to this machine's apt sources." >&2
+    return 1
 }
 
 debian_release() { sed -n 's/^VERSION_CODENAME=//p' /etc/os-release; }
