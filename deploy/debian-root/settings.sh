@@ -38,6 +38,8 @@ copy_settings() {
 adapt_environment() {
     unset APT_CONFIG SSL_CERT_FILE SSL_CERT_DIR NODE_EXTRA_CA_CERTS CURL_CA_BUNDLE LD_LIBRARY_PATH LD_PRELOAD PKG_CONFIG_PATH LANGUAGE "${!LC_@}"
     export LANG=C.UTF-8 SHELL=/bin/bash
+    SKIFF_OUTER_LIBC=$(getconf GNU_LIBC_VERSION 2>/dev/null) || SKIFF_OUTER_LIBC='none 0' # for export-programs
+    export SKIFF_OUTER_LIBC
     [[ ! ${MAKEFLAGS:-} =~ \ --jobserver-[^\ ]* ]] || MAKEFLAGS=${MAKEFLAGS/"${BASH_REMATCH[0]}"/}
 }
 

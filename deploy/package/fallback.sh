@@ -31,7 +31,7 @@ add_fallback_programs() {
     copy_from_package crun "$1/crun/bin" crun
     copy_from_package runc "$1/runc/bin" runc
     copy_from_package nftables "$1/nft/bin" nft
-    install -D -m 755 -t "$1/kubectl/bin" "$TOOLS/kubectl"
+    install -D -m 755 -t "$1/kubectl/bin" "$(shipped_kubectl)"
     credit_packages "$2" containerd crun nftables runc
     kubectl_purls >"$2/kubectl.purls"
 }

@@ -3,6 +3,8 @@
 # Each of them holds its list in files named *.purls, from which release/sbom is made. Sourced after target.sh, never run.
 # shellcheck source=../dependencies/apt.sh
 . "$DEPLOY/dependencies/apt.sh"
+# shellcheck source=../dependencies/debian.sh
+. "$DEPLOY/dependencies/debian.sh"
 
 # control_purls [DISTRIBUTION]: for the control files on standard input, and for the sources that those packages link statically.
 control_purls() {
@@ -54,13 +56,4 @@ node_purls() {
     done
 }
 
-# Go's linker writes the list of modules into a program. Debian builds without modules, and lists them in the package instead.
-kubectl_purls() {
-    if [[ -d $TOOLS/kubectl.package ]]; then
-        unpacked_purls "$TOOLS/kubectl.package" debian-13
-    elif grep -aoP '^(mod|dep|=>)\t\K\S+\tv\d\S+' "$TOOLS/kubectl" | sort -u | sed 's|^|pkg:golang/|; s/\t/@/; s/+/%2B/'; then
-        grep -aoP '\bgo\K1\.\d+\.\d+' "$TOOLS/kubectl" | sort -uV | sed -n '$s|^|pkg:golang/stdlib@|p'
-    else
-        echo pkg:generic/kubectl
-    fi
-}
+kubectl_purls() { unpacked_purls "$TOOLS/kubectl.package" "$(distribution_of "$(<"$TOOLS/kubectl.package/release")")"; }

@@ -9,7 +9,8 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/tools/control-plane.sh
 work=$(mktemp -d)
 trap 'rm -rf "$work"; remove_groups' EXIT
-deploy/dependencies/tools && OUT=$work NO_BUILD=1 NO_ARCHIVE=1 deploy/package/envtest >/dev/null && make_group "$BENCH_GROUPS/envtest/parent" || exit 1
+deploy/dependencies/tools --own-kubectl && OUT=$work NO_BUILD=1 NO_ARCHIVE=1 deploy/package/envtest >/dev/null &&
+    make_group "$BENCH_GROUPS/envtest/parent" || exit 1
 API='' control_plane_pki "$work/pki"
 cp "$work"/pki/{server,apiserver}.crt && cp "$work"/pki/{server,apiserver}.key
 sides=("$work/envtest")

@@ -42,7 +42,7 @@ prepare_machines() {
     deploy/hosts/host-rootfs "$root" "${names[@]}" systemd dbus busybox-static curl iproute2 iptables nftables procps "$@" || return
     systemd-sysusers --root="$root" >/dev/null 2>&1
     mask_units_of_hardware "$root"
-    install -D build/tools/kubectl "$root/usr/local/bin/kubectl"
+    install -D build/tools/kubectl.package/usr/bin/kubectl "$root/usr/local/bin/kubectl"
     printf '#!/bin/sh\nexec "$@"\n' | install /dev/stdin "$root/usr/local/bin/sudo"
     cp build/images/busybox.tar "$root/root/"
     create_subnets
