@@ -76,6 +76,7 @@ other_pages=(docs/first-application.md docs/sandbox.md
     docs/crictl.md                # tests/e2e/crictl.sh
     docs/sizing.md                # has settings for real machines
     docs/{labels,releases}.md     # tests/lint/labels.py and tests/release/run
+    docs/downloads.md             # tests/integration/install/downloads.sh
     docs/{flags,settings}.md)     # generated; have no commands
 unlisted_pages() { printf '%s\n' docs/*.md | sort | comm -23 - <(printf '%s\n' "${pages[@]}" "${other_pages[@]}" | sort); }
 check_empty "every page of the manual is listed here" unlisted_pages
