@@ -39,7 +39,7 @@ return_build_to_owner() {
     [[ -z $INSTALLED && $EUID == 0 && ! -O $ROOT && -d $ROOT/build ]] || return 0
     local tree give=(-user 0 -exec chown --no-dereference --reference="$ROOT" {} +)
     find "$ROOT/build/" -maxdepth 1 \( -type f -o -samefile "$ROOT/build/" \) "${give[@]}"
-    for tree in "$ROOT"/build/{amd64,apt,arm64,bin,clang,coverage,envtest,gen,images,lib,obj,packages,san,test-clients,test-logs{,-rest},tests,tools,tsan}; do
+    for tree in "$ROOT"/build/{amd64,apt,arm64,bin,clang,coverage,downloads,envtest,gen,images,lib,obj,packages,san,test-logs{,-rest},tests,tools,tsan}; do
         [[ ! -d $tree ]] || find "$tree" -xdev -name host.rootfs -prune -o "${give[@]}"
     done
 }
