@@ -67,11 +67,11 @@ static int open_counters(const char *id)
     return memfd_create(name, MFD_CLOEXEC);
 }
 
-static bool map_counters(int fd)
+static bool map_counters(int fd, int sharing)
 {
     size_t size = (uintptr_t)counters_end - (uintptr_t)counters_begin;
     return (lseek(fd, 0, SEEK_END) == (off_t)size || ftruncate(fd, (off_t)size) == 0) &&
-           mmap(counters_begin, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, fd, 0) !=
+           mmap(counters_begin, size, PROT_READ | PROT_WRITE, sharing | MAP_FIXED, fd, 0) !=
                MAP_FAILED;
 }
 
@@ -81,12 +81,14 @@ __attribute__((constructor(101))) void share_counters(void)
     char id[ID_SIZE] = "";
     dl_iterate_phdr(read_build_id, id);
     int fd = open_counters(id);
-    if (fd < 0 || !map_counters(fd)) {
+    /* Writing adds the counts of existing .gcda files to the counters, which must not be kept. */
+    bool only_writes = getenv("SKIFF_WRITE_COVERAGE");
+    if (fd < 0 || !map_counters(fd, only_writes ? MAP_PRIVATE : MAP_SHARED)) {
         perror("cannot share the coverage counters");
         abort();
     }
     close(fd);
-    if (getenv("SKIFF_WRITE_COVERAGE")) {
+    if (only_writes) {
         __gcov_dump();
         _exit(0);
     }
