@@ -24,6 +24,8 @@
 #   make lint           floors and linters as in `make test`, and cppcheck and clang's warnings on all of the product
 #   make DEBIAN_ROOT=1  builds in a Debian root under build/, as on all systems but Debian 12 and 13; 0 uses the system's packages
 SHELL := /bin/bash
+# Trying the built-in rules on thousands of headers would add a second to every call.
+MAKEFLAGS += --no-builtin-rules
 
 # These goals enter the Debian root by themselves, or do not need it.
 OUTSIDE_GOALS := up down package archive node-image demo-image envtest release test test-all clean uninstall
