@@ -56,8 +56,7 @@ else ifeq ($(SAN),coverage)
 include tests/coverage/flags.mk
 else
 BUILD := build
-OPT := -O2 # CFLAGS=-g adds debug information, which takes a third longer to build
-include common/hardening.mk
+include common/optimization.mk common/hardening.mk
 endif
 
 ifneq ($(SAN),fuzz)
@@ -150,7 +149,7 @@ include common/system_headers.mk common/version.mk
 define component_rules
 $(BUILD)/obj/$(1)/%.o: $(1)/%.c Makefile $$(GENHDR_$(1)) $(PRECOMPILED) | $(VERSION_HEADER)
 	$$(MAKE_FOLDER)
-	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_$(1)) $(USE_PRECOMPILED) -pipe -MMD -MP -MT $$@ -MF $$(@:.o=.d) -c $$< -o $$@.$$$$$$$$ && mv -f $$@.$$$$$$$$ $$@
+	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_$(1)) $$(USE_PRECOMPILED) -pipe -MMD -MP -MT $$@ -MF $$(@:.o=.d) -c $$< -o $$@.$$$$$$$$ && mv -f $$@.$$$$$$$$ $$@
 $(BUILD)/lib/$(1).a: $(call objects,$(1))
 	$$(MAKE_FOLDER)
 	$$(Q)$$(AR) rcs $$@.$$$$$$$$ $$^ && mv -f $$@.$$$$$$$$ $$@
