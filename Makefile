@@ -176,9 +176,9 @@ CFLAGS_tests := -O0 -g1 -U_FORTIFY_SOURCE $(if $(wildcard /usr/bin/ld.lld),-fuse
 UNIT_SOURCES := $(wildcard tests/unit/*/test_*.c)
 UNIT_BINS := $(patsubst tests/unit/%.c,$(BUILD)/tests/unit/%,$(UNIT_SOURCES))
 define unit_rules
-$(BUILD)/tests/unit/$(1)/%: tests/unit/$(1)/%.c $(if $(filter common,$(1)),,$(BUILD)/lib/$(1).a) $(USES_$(1):%=$(BUILD)/lib/%.a) $(BUILD)/lib/common.a
+$(BUILD)/tests/unit/$(1)/%: tests/unit/$(1)/%.c $(if $(filter common,$(1)),,$(BUILD)/lib/$(1).a) $(USES_$(1):%=$(BUILD)/lib/%.a) $(BUILD)/lib/common.a $(PRECOMPILED_tests)
 	$$(MAKE_FOLDER)
-	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_tests) $$(CFLAGS_$(1)) -MMD -MP -MT $$@ -MF $$@.d $$(LDFLAGS_all) -o $$@ $$< $$(filter %.a,$$^) $$(LDLIBS_tests_$(1)) $(LIBS_common) $$(LIBS_$(1))
+	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_tests) $$(CFLAGS_$(1)) $(USE_PRECOMPILED_tests) -pipe -MMD -MP -MT $$@ -MF $$@.d $$(LDFLAGS_all) -o $$@ $$< $$(filter %.a,$$^) $$(LDLIBS_tests_$(1)) $(LIBS_common) $$(LIBS_$(1))
 endef
 $(foreach c,common $(LIBRARIES) $(COMPONENTS),$(eval $(call unit_rules,$(c))))
 
