@@ -23,6 +23,18 @@ make_bare_root() {
     git clone --quiet "file://$PWD" "$root$CLONE" && git -C "$root$CLONE" checkout --quiet "${COMMIT:-HEAD}" && chown -R 1000:1000 "$root$CLONE"
 }
 
+# Are this checkout's objects what the bare machine would compile? It must have the same sources and choose the same libraries.
+has_objects_for() { # release
+    git diff --quiet "${COMMIT:-HEAD}" -- . ':!tests' ':!*.md' && make --silent --question SAN= all &&
+        deploy/dependencies/packages-for "$1" deploy/dependencies/packages-build.txt | xargs dpkg-query --status &>/dev/null
+}
+
+# See sharing-gcc.
+share_objects() {
+    mkdir -p "$root/opt/objects/build" && cp -r build/obj "$root/opt/objects/build/" && chmod -R a+rX "$root/opt/objects" &&
+        install tests/debian/sharing-gcc "$root/usr/local/bin/gcc"
+}
+
 has_default_route() { [ -n "$(ip route show default)" ]; }
 
 # connect_to_mirrors NAMESPACE: inside tests/tools/apart, lets programs reach what that network namespace reaches. Nothing is forwarded
