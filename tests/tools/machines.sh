@@ -32,14 +32,22 @@ create_subnets() {
     done
 }
 
+# build_base_root [PACKAGE...]
+build_base_root() {
+    local names
+    read -ra names < <(dpkg-deb --field "$PACKAGE" Depends | sed 's/([^)]*)//g; s/|[^,]*//g; s/,/ /g')
+    deploy/hosts/host-rootfs "$MACHINES/base" "${names[@]}" systemd dbus busybox-static curl iproute2 iptables nftables procps "$@"
+}
+
+. tests/tools/shared-machine-files.sh
+
 # prepare_machines [PACKAGE...]: the root that all machines are copies of.
 # It has what the package depends on, systemd, and the tools that the tests use.
 # shellcheck disable=SC2120
 prepare_machines() {
-    local root=$MACHINES/base names
-    PACKAGE=$(build_package 1.0) || return
-    read -ra names < <(dpkg-deb --field "$PACKAGE" Depends | sed 's/([^)]*)//g; s/|[^,]*//g; s/,/ /g')
-    deploy/hosts/host-rootfs "$root" "${names[@]}" systemd dbus busybox-static curl iproute2 iptables nftables procps "$@" || return
+    local root=$MACHINES/base
+    build_or_copy package-1.0 build_package 1.0 >/dev/null && PACKAGE=$(ls "$MACHINES"/package-1.0/skiff_*.deb) || return
+    if (($#)); then build_base_root "$@"; else build_or_copy base build_base_root; fi || return
     systemd-sysusers --root="$root" >/dev/null 2>&1
     mask_units_of_hardware "$root"
     install -D build/tools/kubectl.package/usr/bin/kubectl "$root/usr/local/bin/kubectl"
