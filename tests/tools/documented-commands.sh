@@ -26,7 +26,7 @@ documented_commands() {
             statement=${line#'$ '} shown=''
             ;;
         console:*) shown+=$line$'\n' ;;
-        :*\`*)
+        :*\`kubectl\ * | :*\`skiff\ * | :*\`curl\ * | :*\`docker\ * | :*\`deploy/host\ * | :*\`make\ *)
             grep -oP '(?<!`)`\K((kubectl|skiff|curl|docker|deploy/host) [^\s`]+ |make )[^`]+(?=`)' <<<"$line" |
                 grep -vP '\.\.\.|(^|[ /_=:])[A-Z]{4,}(?![A-Z_]*=)|^kubectl create deployment$' | sed 's/$/\n/' | tr '\n' '\0'
             ;;
