@@ -163,7 +163,8 @@ on() { # machine, command...
     local pid
     pid=$(first_process "$1") || { echo "$1 is off" >&2 && return 1; }
     nsenter --target "$pid" --mount --uts --ipc --net --pid --cgroup --root --wd="/proc/$pid/root" \
-        env -i SKIFF_FAULT_LOG=/dev/hugepages/faults HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "${@:2}"
+        env -i SKIFF_FAULT_LOG=/dev/hugepages/faults HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
+        ${GOMAXPROCS:+"GOMAXPROCS=$GOMAXPROCS"} ${GOGC:+"GOGC=$GOGC"} "${@:2}"
 }
 
 . tests/tools/manual.sh
