@@ -15,11 +15,8 @@ char *credential_repository(struct arena *a, const char *image)
     size_t first = strcspn(image, "/");
     bool host = image[first] == '/' && (memchr(image, '.', first) || memchr(image, ':', first) ||
                                         (first == 9 && strncmp(image, "localhost", 9) == 0));
-    const char *slash = strrchr(image, '/');
-    const char *end = strchr(image, '@');
-    if (!end)
-        end = strchr(slash ? slash : image, ':');
-    size_t n = end ? (size_t)(end - image) : strlen(image);
+    const char *slash = memrchr(image, '/', strcspn(image, "@")), *name = slash ? slash : image;
+    size_t n = (size_t)(name - image) + strcspn(name, ":@");
     if (host)
         return arena_strndup(a, image, n);
     bool official = !memchr(image, '/', n);

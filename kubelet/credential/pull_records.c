@@ -219,11 +219,17 @@ bool pull_records_allow(struct pull_records *r, const char *image, const char *i
     const char *repository = credential_repository(&a, image);
     cleanup_free char *hash = credential_hash(secret);
     pthread_mutex_lock(&r->lock);
-    const cJSON *record = json_get(r->images, id), *grants = json_get(record, repository);
-    bool is_granted = json_has_str(grants, ANY_POD) ||
+    const cJSON *record = json_get(r->images, id), *grants;
+    bool is_granted = false, is_preloaded = !is_being_pulled(r, repository);
+    /* Earlier releases recorded "app:1@sha256:..." under "app:1". */
+    cJSON_ArrayForEach (grants, record) {
+        if (!is_in_repository(grants->string, repository))
+            continue;
+        is_preloaded = false;
+        is_granted |= json_has_str(grants, ANY_POD) ||
                       (secret && json_has_str(grants, secret->uid)) ||
                       (hash && json_has_str(grants, hash));
-    bool is_preloaded = !grants && !is_being_pulled(r, repository);
+    }
     bool may_be_private = record ? !is_public(record) : r->pulling->child || r->interrupted->child;
     pthread_mutex_unlock(&r->lock);
     return is_granted || (is_preloaded && trusts_preloaded(r, repository) &&

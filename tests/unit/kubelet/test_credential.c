@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/linux/remove_tree.h"
 #include "kubelet/credential/pull_records.h"
+#include "tests/unit/kubelet/fake_runtime.h"
 #include "tests/unit/suite.h"
 
 START_TEST(test_repository)
@@ -15,6 +16,8 @@ START_TEST(test_repository)
         {"nginx", "docker.io/library/nginx"},
         {"nginx:1.2", "docker.io/library/nginx"},
         {"team/app@sha256:abc", "docker.io/team/app"},
+        {"nginx:1.2@sha256:abc", "docker.io/library/nginx"},
+        {"reg:5000/app:2@sha256:abc", "reg:5000/app"},
         {"localhost/app", "localhost/app"},
         {"reg.io/team/app:1", "reg.io/team/app"},
         {"reg:5000/app", "reg:5000/app"},
@@ -197,6 +200,46 @@ START_TEST(test_interrupted_pull)
 }
 END_TEST
 
+/* A runtime that has one image. */
+static bool list_app(void *userdata, const char *method, const ProtobufCMessage *request, const ProtobufCMessageDescriptor *type,
+                     int64_t timeout_ms, ProtobufCMessage **answer, struct error **err)
+{
+    (void)userdata, (void)method, (void)request, (void)timeout_ms, (void)err;
+    Runtime__V1__ListImagesResponse list = RUNTIME__V1__LIST_IMAGES_RESPONSE__INIT;
+    Runtime__V1__Image image = RUNTIME__V1__IMAGE__INIT;
+    image.id = "id";
+    image.repo_digests = (char *[]){"a.io/app@sha256:00"};
+    list.images = (Runtime__V1__Image *[]){&image};
+    list.n_images = image.n_repo_digests = 1;
+    *answer = fake_answer(&list, type);
+    return true;
+}
+
+/* With records of this release, and with those that an earlier one wrote. */
+START_TEST(test_every_name_of_a_private_image_needs_its_secret)
+{
+    static const char *const names[] = {"a.io/app:1@sha256:00", "a.io/app:2@sha256:00", "a.io/app@sha256:00", "a.io/app:1"};
+    static const char earlier[] = "{\"images\":{\"id\":{\"a.io/app:1\":[\"owner\"]}}}";
+    static struct pull_records *volatile records;
+    static const struct pull_policy policy;
+    const struct pull_secret owner = {"owner", NULL}, other = {"other", NULL};
+    char dir[] = "/tmp/pull-records-XXXXXX";
+    ck_assert_ptr_nonnull(mkdtemp(dir));
+    cleanup_free char *file = mem_printf("%s/pulled-images.json", dir);
+    ck_assert(!_i || buf_write_file_atomic(file, earlier, strlen(earlier), 0600, NULL));
+    records = pull_records_load(dir, &policy, &(struct cri){.call = list_app});
+    if (!_i)
+        pull_records_add(records, names[0], "id", &owner);
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        ck_assert_msg(!pull_records_allow(records, names[i], "id", &other), "another secret gets %s", names[i]);
+        ck_assert_msg(!pull_records_allow(records, names[i], "id", NULL), "every pod gets %s", names[i]);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        ck_assert_msg(pull_records_allow(records, names[i], "id", &owner), "its owner does not get %s", names[i]);
+    ck_assert(remove_tree(dir, NULL));
+}
+END_TEST
+
 int main(void)
 {
     signal(SIGPIPE, SIG_IGN); /* as every component does */
@@ -208,6 +251,7 @@ int main(void)
     tcase_add_test(t, test_provider);
     tcase_add_test(t, test_provider_config);
     tcase_add_test(t, test_interrupted_pull);
+    tcase_add_loop_test(t, test_every_name_of_a_private_image_needs_its_secret, 0, 2);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
