@@ -3,6 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 #include "common/json/json_trimmed.h"
+#include "tests/unit/checked_unlock.h"
 
 static inline void abort_on_trimmed_read(const char *line)
 {
