@@ -1,16 +1,11 @@
 /* The storage on a real etcd (Debian's etcd-server), which is started, killed and started again
  * here. */
-#include <arpa/inet.h>
 #include <check.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
-#include <fcntl.h>
 
 #include "apiserver/object/resource.h"
 #include "apiserver/storage/cacher_internal.h"
@@ -18,52 +13,18 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "tests/unit/apiserver/etcd.h"
 #include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
-static char directory[64], url[64], peer[64];
-static pid_t etcd;
 static struct storage *storage;
 static const struct resource *configmaps, *events;
-
-static int free_port(void)
-{
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    struct sockaddr_in a = {.sin_family = AF_INET};
-    a.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t len = sizeof a;
-    ck_assert_int_eq(bind(fd, (struct sockaddr *)&a, sizeof a), 0);
-    getsockname(fd, (struct sockaddr *)&a, &len);
-    close(fd);
-    return ntohs(a.sin_port);
-}
-
-static void start_etcd(void)
-{
-    etcd = fork();
-    if (etcd)
-        return;
-    int null = open("/dev/null", O_RDWR);
-    dup2(null, 1);
-    dup2(null, 2);
-    cleanup_free char *cluster = mem_printf("a=%s", peer);
-    execlp("etcd", "etcd", "--name", "a", "--data-dir", directory, "--listen-client-urls", url,
-           "--advertise-client-urls", url, "--listen-peer-urls", peer,
-           "--initial-advertise-peer-urls", peer, "--initial-cluster", cluster, (char *)NULL);
-    _exit(127);
-}
-
-static void kill_etcd(void)
-{
-    kill(etcd, SIGKILL);
-    waitpid(etcd, NULL, 0);
-}
 
 static struct storage *new_storage(void)
 {
     cleanup_error struct error *err = NULL;
     /* The first server of the list does not exist: failing over is part of every test. */
-    cleanup_free char *servers = mem_printf("http://127.0.0.1:1,%s", url);
+    cleanup_free char *servers = mem_printf("http://127.0.0.1:1,%s", etcd_url);
     struct storage *s = storage_start(&(struct storage_options){.servers = servers}, &err);
     ck_assert_msg(s != NULL, "%s", error_message(err));
     ck_assert(storage_wait_ready(s, 80000));
@@ -72,13 +33,7 @@ static struct storage *new_storage(void)
 
 static void setup(void)
 {
-    strcpy(directory, "/tmp/test_storage_XXXXXX");
-    ck_assert_ptr_nonnull(mkdtemp(directory));
-    snprintf(url, sizeof url, "http://127.0.0.1:%d", free_port());
-    do
-        snprintf(peer, sizeof peer, "http://127.0.0.1:%d", free_port());
-    while (!strcmp(peer, url));
-    start_etcd();
+    create_etcd();
     storage = new_storage();
     configmaps = resource_find("", "v1", "configmaps");
     events = resource_find("", "v1", "events");
@@ -87,9 +42,7 @@ static void setup(void)
 static void teardown(void)
 {
     storage_stop(storage);
-    kill_etcd();
-    cleanup_free char *command = mem_printf("rm -rf %s", directory);
-    ck_assert_int_eq(system(command), 0);
+    remove_etcd();
 }
 
 static cJSON *configmap(const char *name, const char *value)

@@ -314,11 +314,27 @@ static bool cluster_refuse(struct httpd_request *r, const char *prefix, int code
     return refused;
 }
 
+/* Requests that begin with this "METHOD PATH" fail with 400, which the client does not retry. */
+static _Atomic(const char *) cluster_failing;
+static atomic_int cluster_failures;
+
+static bool cluster_fail(struct httpd_request *r)
+{
+    const char *failing = cluster_failing;
+    cleanup_free char *request = mem_printf("%s %s", httpd_method(r), httpd_path(r));
+    if (!failing || strncmp(request, failing, strlen(failing)) != 0)
+        return false;
+    cluster_failures++;
+    fake_status(r, 400, "BadRequest", "told to fail");
+    return true;
+}
+
 static void cluster_handle(struct httpd_request *r, void *userdata)
 {
     struct fake_api *a = userdata;
     struct fake_path p;
-    if (cluster_refuse(r, cluster_unserved, 404) || cluster_refuse(r, cluster_unavailable, 503))
+    if (cluster_refuse(r, cluster_unserved, 404) || cluster_refuse(r, cluster_unavailable, 503) ||
+        cluster_fail(r))
         return;
     const char *path = httpd_path(r);
     bool discovery = !strcmp(path, "/apis") || !strcmp(path, "/api/v1") ||

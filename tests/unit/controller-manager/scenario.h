@@ -4,18 +4,12 @@
 #include <check.h>
 #include <stdarg.h>
 #include "tests/unit/controller-manager/cluster.h"
+#include "tests/unit/tables.h"
 
 #define NODES   "v1/nodes"
 #define PODS    "v1/pods"
 #define CLAIMS  "v1/persistentvolumeclaims"
 #define VOLUMES "v1/persistentvolumes"
-
-static inline char *with_double_quotes(char *text)
-{
-    for (char *at = text; (at = strchr(at, '\''));)
-        *at = '"';
-    return text;
-}
 
 static inline char *namespace_of_key(const char *key)
 {
@@ -29,14 +23,12 @@ static inline const char *name_of_key(const char *key)
 
 static inline void add_text(struct cluster *c, const char *collection, const char *key, char *text)
 {
-    cJSON *object = json_parse(with_double_quotes(text), strlen(text), NULL);
-    ck_assert_msg(object, "not JSON: %s", text);
+    cJSON *object = parse_and_free(text);
     cleanup_free char *ns = namespace_of_key(key);
     json_set_str(object, "metadata.name", name_of_key(key));
     pthread_mutex_lock(&c->api->lock);
     fake_insert(c->api, collection, ns, object);
     pthread_mutex_unlock(&c->api->lock);
-    free(text);
 }
 #define add(c, collection, key, ...) add_text(c, collection, key, mem_printf(__VA_ARGS__))
 
@@ -106,3 +98,52 @@ static inline bool has_event(struct cluster *c, const char *text)
     cleanup_json cJSON *found = cluster_find(c, "v1/events", event_contains, text);
     return found != NULL;
 }
+
+/* Until the requests of cluster_failing have failed twice, so the first failure has had its effect.
+ */
+static inline void wait_for_retry(void)
+{
+    int before = cluster_failures;
+    fake_eventually(cluster_failures >= before + 2);
+}
+
+/* An object and what must become of it. */
+struct expectation {
+    const char *collection, *key;
+    const char *path, *value; /* as shows() takes them */
+};
+#define GONE    "metadata.uid", ""
+#define KEPT    "metadata.deletionTimestamp", NULL
+#define DELETED "metadata.deletionTimestamp", "*" /* but it still exists */
+
+static inline bool has_met(struct cluster *c, const struct expectation *wanted)
+{
+    if (!wanted->value)
+        return is_alive(c, wanted->collection, wanted->key);
+    if (strcmp(wanted->value, "*") == 0)
+        return !shows(c, wanted->collection, wanted->key, wanted->path, "");
+    return shows(c, wanted->collection, wanted->key, wanted->path, wanted->value);
+}
+
+static inline const struct expectation *first_unmet(struct cluster *c,
+                                                    const struct expectation *list)
+{
+    while (list->key && has_met(c, list))
+        list++;
+    return list->key ? list : NULL;
+}
+
+/* Waits until all have come true, and checks that they stay so. The list ends with a NULL key. */
+static inline void assert_settles(struct cluster *c, const struct expectation *list)
+{
+    const struct expectation *unmet;
+    for (int64_t end = time_monotonic_ms() + FAKE_PATIENCE_MS;
+         (unmet = first_unmet(c, list)) && time_monotonic_ms() < end;)
+        time_sleep_ms(2);
+    if (unmet) {
+        cleanup_free char *value = field_of(c, unmet->collection, unmet->key, unmet->path);
+        ck_abort_msg("%s %s has %s \"%s\"", unmet->collection, unmet->key, unmet->path, value);
+    }
+    fake_consistently(!first_unmet(c, list));
+}
+#define ASSERT_SETTLES(c, ...) assert_settles(c, (const struct expectation[]){__VA_ARGS__, {0}})
