@@ -58,9 +58,9 @@ static bool compress_file(const char *file, struct error **err)
     cleanup_free char *temporary = mem_printf("%s.tmp", file);
     cleanup_free char *final = mem_printf("%s.gz", file);
     cleanup_close int in = open(file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    int out = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0640);
+    int out = in < 0 ? -1 : open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0640);
     gzFile gz = out >= 0 ? gzdopen(out, "wb1") : NULL;
-    if (in < 0 || !gz) {
+    if (!gz) {
         error_set_errno(err, errno, "compress %s", file);
         if (out >= 0)
             close(out);
