@@ -169,7 +169,7 @@ START_TEST(one_node_at_a_time)
     struct cluster *c = begin();
     fake_eventually(is_asked(c, "v1", "n1"));
     add_node(c, "n2", "True");
-    add_volume(c, "many", DRIVER, "ReadWriteMany");
+    add_volume(c, "many", DRIVER, _i ? "ReadOnlyMany" : "ReadWriteMany");
     add_pod(c, "other", "n1", "many");
     add_pod(c, "shares", "n2", "many");
     fake_eventually(is_asked(c, "many", "n1") && is_asked(c, "many", "n2"));
@@ -251,8 +251,8 @@ START_TEST(a_terminating_pod_keeps_its_disk_while_a_container_runs)
            "'status':{'%s':[{'name':'c','state':{'running':{}}}]}}",
            lists[_i]);
     fake_consistently(is_asked(c, "v1", "n1"));
-    change(c, PODS, "x/p1", "{'status':{'%s':[{'name':'c','state':{'terminated':{}}}]}}",
-           lists[_i]);
+    change(c, PODS, "x/p1", "{'status':{'%s':[{'name':'c','state':{'%s':{}}}]}}", lists[_i],
+           _i == 1 ? "waiting" : "terminated");
     fake_eventually(!is_asked(c, "v1", "n1"));
     cluster_free(c);
 }
@@ -376,7 +376,7 @@ int main(void)
     tcase_add_test(t, attaches_and_tells_the_node);
     tcase_add_test(t, only_what_needs_it);
     tcase_add_test(t, detaches_when_unmounted);
-    tcase_add_test(t, one_node_at_a_time);
+    tcase_add_loop_test(t, one_node_at_a_time, 0, 2);
     tcase_add_test(t, nodes_out_of_service);
     tcase_add_test(t, a_deleted_node_keeps_its_disk_while_its_pod_exists);
     tcase_add_test(t, a_deleted_node_keeps_what_it_had_mounted);

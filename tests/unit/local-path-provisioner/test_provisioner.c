@@ -5,8 +5,8 @@
 #include "common/program/component.h"
 #include "local-path-provisioner/placement.h"
 #include "local-path-provisioner/provisioner.h"
-#include "tests/unit/common/fake_api.h"
 #include "tests/unit/suite.h"
+#include "tests/unit/tables.h"
 
 #define VOLUMES "v1/persistentvolumes"
 #define HELPER  "helper-pod-delete-v"
@@ -92,13 +92,127 @@ START_TEST(a_released_volume_whose_claim_exists_keeps_its_directory)
 }
 END_TEST
 
-START_TEST(a_directory_that_another_volume_uses_stays)
+#define PINNED_TO(node)                                                                            \
+    "'nodeAffinity':{'required':{'nodeSelectorTerms':[{'matchExpressions':["                       \
+    "{'key':'host','operator':'In','values':['" node "']}]}]}}"
+#define AT(path) "{'spec':{'hostPath':{'path':'" path "'}}}"
+#define GIVEN_UP                                                                                   \
+    "{'metadata':{'deletionTimestamp':'2020-01-01T00:00:00Z'},'status':{'phase':'Released'}}"
+
+enum outcome { REMOVES_DIRECTORY, DELETES_ONLY_VOLUME, KEEPS_BOTH };
+static const struct {
+    const char *change, *other; /* patches to the volume, and to a second one like it or NULL */
+    enum outcome outcome;
+} releases[] = {
+    {"{}", NULL, REMOVES_DIRECTORY},
+    {"{}", "{}", DELETES_ONLY_VOLUME},
+    {"{}", AT("/data/a/b"), DELETES_ONLY_VOLUME},
+    {"{}", AT("/data/ab"), REMOVES_DIRECTORY},
+    {"{}", AT("/data/b"), REMOVES_DIRECTORY},
+    {"{}", "{'spec':{'hostPath':null}}", REMOVES_DIRECTORY},
+    {"{}", GIVEN_UP, REMOVES_DIRECTORY},
+    {"{'spec':{" PINNED_TO("n1") "}}", "{'spec':{" PINNED_TO("n2") "}}", REMOVES_DIRECTORY},
+    {"{'spec':{" PINNED_TO("absent") "}}", NULL, KEEPS_BOTH},
+    {"{'metadata':{'deletionTimestamp':'2020-01-01T00:00:00Z'},'spec':{" PINNED_TO("absent") "}}",
+     NULL, DELETES_ONLY_VOLUME},
+    {"{'spec':{'persistentVolumeReclaimPolicy':'Retain'}}", NULL, KEEPS_BOTH},
+    {"{'spec':{'claimRef':{'uid':null}}}", NULL, KEEPS_BOTH},
+    {"{'metadata':{'annotations':{'" VOLUME_PROVISIONED_BY "':'other'}}}", NULL, KEEPS_BOTH},
+    {AT("/data"), NULL, KEEPS_BOTH},
+};
+
+static void change_volume(const char *name, const char *patch)
 {
-    add_volume("successor", "another");
+    cleanup_free char *text = with_double_quotes(mem_strdup(patch));
+    fake_change(api, VOLUMES, "", name, text);
+}
+
+static void patch_claim(char *patch)
+{
+    fake_change(api, "v1/persistentvolumeclaims", "x", "a", with_double_quotes(patch));
+    free(patch);
+}
+#define change_claim(...) patch_claim(mem_printf(__VA_ARGS__))
+
+static bool has_volume(void)
+{
+    return shows(VOLUMES, "", "v", "metadata.name", "v");
+}
+
+START_TEST(a_directory_is_removed_only_if_it_is_given_up_and_no_other_volume_uses_it)
+{
+    fake_add(api, "v1/nodes", "{\"metadata\":{\"name\":\"n1\",\"labels\":{\"host\":\"n1\"}}}");
+    fake_add(api, "v1/nodes", "{\"metadata\":{\"name\":\"n2\",\"labels\":{\"host\":\"n2\"}}}");
+    if (releases[_i].other) {
+        add_volume("other", "another");
+        change_volume("other", releases[_i].other);
+    }
+    change_volume("v", releases[_i].change);
     fake_delete(api, "v1/persistentvolumeclaims", "x", "a");
     release();
-    fake_eventually(has_helper() || !shows(VOLUMES, "", "v", "metadata.name", "v"));
-    ck_assert(!has_helper());
+    if (releases[_i].outcome == KEEPS_BOTH) {
+        fake_consistently(has_volume() && !has_helper());
+        return;
+    }
+    fake_eventually(has_helper() || !has_volume());
+    ck_assert_int_eq(has_helper(), releases[_i].outcome == REMOVES_DIRECTORY);
+    if (!has_helper())
+        return;
+    ck_assert(shows("v1/pods", "s", HELPER, "spec.containers", "/script/teardown"));
+    ck_assert(shows("v1/pods", "s", HELPER, "spec.containers", "\"value\":\"/data/a\""));
+    ck_assert_int_eq(shows("v1/pods", "s", HELPER, "spec.nodeName", "n1"),
+                     strstr(releases[_i].change, "n1") != NULL);
+}
+END_TEST
+
+START_TEST(a_directory_stays_if_the_policy_has_changed_behind_the_cache)
+{
+    fake_delete(api, "v1/persistentvolumeclaims", "x", "a");
+    pthread_mutex_lock(&api->lock);
+    cJSON *volume = fake_find(api, VOLUMES, "", "v")->json;
+    json_set_str(volume, "status.phase", "Released");
+    fake_stamp(api, volume);
+    fake_publish(api, "MODIFIED", VOLUMES, "", volume);
+    json_set_str(volume, "spec.persistentVolumeReclaimPolicy", "Retain");
+    fake_stamp(api, volume);
+    pthread_mutex_unlock(&api->lock);
+    fake_consistently(has_volume() && !has_helper());
+}
+END_TEST
+
+START_TEST(a_volume_is_created_for_our_claims_after_its_directory_and_grows)
+{
+    fake_add(api, "storage.k8s.io/v1/storageclasses", "{\"metadata\":{\"name\":\"s\"}}");
+    fake_change(api, "v1/configmaps", "s", "c",
+                "{\"data\":{\"config.json\":\"{\\\"sharedFileSystemPath\\\":\\\"/all\\\"}\"}}");
+    cleanup_free char *uid = fake_field(api, "v1/persistentvolumeclaims", "x", "a", "metadata.uid");
+    cleanup_free char *volume = mem_printf("pvc-%s", uid),
+                      *helper = mem_printf("helper-pod-create-pvc-%s", uid);
+    change_claim("{'metadata':{'annotations':{'" CLAIM_PROVISIONER
+                 "':'%s'}},'spec':{'storageClassName':'s',"
+                 "'accessModes':['ReadWriteOnce'],'resources':{'requests':{'storage':'1Gi'}}}}",
+                 "other");
+    fake_consistently(!shows("v1/pods", "s", helper, "metadata.name", helper));
+    change_claim("{'metadata':{'annotations':{'" CLAIM_PROVISIONER "':'%s'}}}", PROVISIONER_NAME);
+    fake_eventually(shows("v1/pods", "s", helper, "spec.restartPolicy", "Never"));
+    ck_assert(!shows(VOLUMES, "", volume, "metadata.name", volume));
+    fake_change(api, "v1/pods", "s", helper, "{\"status\":{\"phase\":\"Succeeded\"}}");
+    fake_eventually(shows(VOLUMES, "", volume, "metadata.finalizers", "external-provisioner"));
+    change_claim("{'spec':{'volumeName':'%s','resources':{'requests':{'storage':'2Gi'}}}}", volume);
+    /* The change of the claim may arrive before the volume is in the cache. */
+    fake_repeat(change_claim("{%s}", ""),
+                shows(VOLUMES, "", volume, "spec.capacity.storage", "2Gi"));
+}
+END_TEST
+
+START_TEST(a_volume_stays_if_its_helper_fails)
+{
+    fake_delete(api, "v1/persistentvolumeclaims", "x", "a");
+    release();
+    fake_eventually(has_helper());
+    fake_change(api, "v1/pods", "s", HELPER, "{\"status\":{\"phase\":\"Failed\"}}");
+    fake_eventually(!shows("v1/pods", "s", HELPER, "status.phase", "Failed") && has_helper());
+    ck_assert(has_volume());
 }
 END_TEST
 
@@ -117,7 +231,12 @@ int main(void)
     tcase_add_checked_fixture(t, begin, end);
     tcase_add_test(t, a_volume_that_is_deleted_before_its_claim_loses_its_directory);
     tcase_add_test(t, a_released_volume_whose_claim_exists_keeps_its_directory);
-    tcase_add_test(t, a_directory_that_another_volume_uses_stays);
+    tcase_add_loop_test(t,
+                        a_directory_is_removed_only_if_it_is_given_up_and_no_other_volume_uses_it,
+                        0, ARRAY_LEN(releases));
+    tcase_add_test(t, a_directory_stays_if_the_policy_has_changed_behind_the_cache);
+    tcase_add_test(t, a_volume_is_created_for_our_claims_after_its_directory_and_grows);
+    tcase_add_test(t, a_volume_stays_if_its_helper_fails);
     tcase_add_test(t, a_retained_volume_loses_the_finalizer);
     suite_add_tcase(s, t);
     return suite_run(s);
