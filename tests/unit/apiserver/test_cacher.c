@@ -585,7 +585,11 @@ START_TEST(test_an_event_reaches_only_the_watchers_that_it_concerns)
     ck_assert_uint_eq(count_selected(c, selections[3]), 2);
     put_pod(c, "q", "2", 4); /* both nodes must hear of it */
     put_pod(c, "p", NULL, 5);
-    const int events[] = {5, 5, 0, 4, 1, 2};
+    put_pod(c, "q", "2", 6); /* its node is told once */
+    put_pod(c, "r", "1", 7);
+    put_pod(c, "r", "2", 8);
+    put_pod(c, "r", "", 9);
+    const int events[] = {9, 9, 0, 6, 4, 3};
     for (size_t i = 0; i < ARRAY_LEN(watchers); i++) {
         ck_assert_int_eq(watchers[i].events, events[i]);
         cache_unwatch(c, &watchers[i].base);

@@ -2,6 +2,7 @@
 #include "etcd-lite/disk/hash.h"
 #include "etcd-lite/disk/snapshot.h"
 #include "snapshot_test.h"
+#include "common/base/mem.h"
 #include "tests/unit/suite.h"
 #include <pthread.h>
 #include <sys/stat.h>
@@ -304,6 +305,45 @@ START_TEST(damage)
 }
 END_TEST
 
+#define BASE(first, last)    {.name = "a.base", .kind = SNAPSHOT_BASE, .from = (first), .to = (last)}
+#define CHANGES(first, last) {.name = "a.changes", .kind = SNAPSHOT_CHANGES, .from = (first), .to = (last)}
+
+START_TEST(a_list_must_cover_every_revision)
+{
+    static const struct {
+        struct snapshot_file files[4];
+        bool is_whole;
+    } rows[] = {
+        {{CHANGES(0, 0)}, true},
+        {{CHANGES(0, 5), CHANGES(5, 5), CHANGES(4, 9)}, true},
+        {{BASE(5, 7), CHANGES(5, 6), CHANGES(6, 7)}, true},
+        {{BASE(5, 5), CHANGES(3, 5)}, true},
+        {{{.name = ""}}, false},
+        {{CHANGES(1, 5)}, false},
+        {{CHANGES(-1, 5)}, false},
+        {{CHANGES(0, 5), CHANGES(6, 9)}, false},
+        {{CHANGES(0, 5), CHANGES(0, 4)}, false},
+        {{CHANGES(0, 5), BASE(5, 5), CHANGES(5, 9)}, false},
+        {{BASE(5, 5)}, false},
+        {{BASE(5, 4), CHANGES(5, 9)}, false},
+        {{BASE(5, 7), CHANGES(5, 6)}, false},
+        {{BASE(5, 7), CHANGES(6, 9)}, false},
+        {{{.name = "../a.changes", .kind = SNAPSHOT_CHANGES}}, false},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct snapshot_list l = {0}, got;
+        cleanup_buf struct buf b = {0};
+        for (const struct snapshot_file *f = rows[i].files; *f->name; f++)
+            snapshot_list_add(&l, f);
+        snapshot_list_encode(&l, &b);
+        ck_assert_msg(snapshot_list_decode(&got, b.data, b.len, NULL) == rows[i].is_whole, "row %zu", i);
+        ck_assert_uint_eq(got.n, rows[i].is_whole ? l.n : 0);
+        snapshot_list_clear(&got);
+        snapshot_list_clear(&l);
+    }
+}
+END_TEST
+
 START_TEST(other_format)
 {
     struct snapshot_list l = {0}, got;
@@ -386,6 +426,7 @@ int main(void)
     tcase_add_test(t, one_long_history);
     tcase_add_test(t, news);
     tcase_add_test(t, damage);
+    tcase_add_test(t, a_list_must_cover_every_revision);
     tcase_add_test(t, other_format);
     tcase_add_test(t, names);
     tcase_add_test(t, sweeping);
