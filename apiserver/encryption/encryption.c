@@ -69,6 +69,12 @@ bool encryption_seal(const char *resource, const char *key, struct buf *value, s
     return true;
 }
 
+/* JSON, or the protobuf that kube-apiserver stores. */
+static bool begins_like_object(const struct buf *plain)
+{
+    return has_prefix(plain, "{\"") || (plain->len >= 4 && memcmp(plain->data, "k8s", 4) == 0);
+}
+
 static enum opened open_with(const struct transformer *t, const char *key, struct buf *value,
                              bool insist, struct error **err)
 {
@@ -81,7 +87,7 @@ static enum opened open_with(const struct transformer *t, const char *key, struc
         opened = kms_open(t->kms, key, sealed, insist, &plain, err);
     /* CBC has no tag: a wrong key gives good padding once in 256 times, but no object. */
     else if (t->cipher->open(bytes_of(&t->key, 0), key, sealed, &plain) &&
-             has_prefix(&plain, "{\""))
+             begins_like_object(&plain))
         opened = OPEN_CURRENT;
     else
         error_setf(err, "the key for %s does not fit", t->prefix);
