@@ -148,13 +148,14 @@ static void take_best(struct cache *cache, struct candidates *candidates, struct
     *best = (struct candidate){0};
 }
 
-/* Is room being made already, by pods that are on their way out? */
+/* Is room being made already, by preempted pods? One that is terminating for another reason may
+ * stay for ever. */
 static bool is_waiting_for_victims(const struct cycle *c, const struct node_info *n)
 {
     for (size_t i = 0; i < n->pod_count; i++) {
         const struct pod_info *p = n->pods[i];
         if (p->priority < c->pod->priority &&
-            (p->terminating || cache_pod(c->cache, p->uid)->preempted))
+            (p->preempted || cache_pod(c->cache, p->uid)->preempted))
             return true;
     }
     return false;

@@ -202,6 +202,7 @@ struct pod_info *pod_info_parse(const char *text, size_t len, enum pod_text keep
     p->template = pod_template_intern(buf_str(&excerpt.copies[copy]), pending, pod_fields, copy);
     p->priority = parse_priority(slices[PRIORITY]);
     p->terminating = length_of(json_slice_string(&slices[DELETED]));
+    p->preempted = p->terminating && contains(slices[CONDITIONS], "\"PreemptionByScheduler\"");
     p->finished = json_slice_is(&slices[PHASE], "\"Succeeded\"") ||
                   json_slice_is(&slices[PHASE], "\"Failed\"");
     p->started_micros = parse_start(slices[STARTED]);

@@ -25,6 +25,7 @@ struct pod_info {
     int32_t priority;
     int refs;
     bool terminating;
+    bool preempted;                  /* it is terminating because a scheduler preempted it */
     bool finished;                   /* it has succeeded or failed, and holds no resources */
     int64_t started_micros;          /* INT64_MAX if it has not started */
     const struct pod_extras *extras; /* never NULL */
