@@ -48,6 +48,7 @@ struct fake_api {
     const char *lagging;          /* a collection whose events reach no open watch */
     long long lagging_since;      /* from this version on */
     int lists, watches, writes, consistent_lists;
+    atomic_int refused_deletions;
     char last_list_query[256];
     struct httpd_request *held; /* with hold_next_write: an unanswered request */
     bool hold_next_write;
@@ -349,6 +350,7 @@ static void fake_handle(struct httpd_request *r, void *userdata)
             a->hold_next_write = false;
             a->held = r;
         } else if (a->refuse_writes) {
+            a->refused_deletions += strcmp(httpd_method(r), "DELETE") == 0;
             fake_status(r, 500, "InternalError", "refused");
         } else {
             fake_write(a, r, &p);

@@ -389,6 +389,48 @@ START_TEST(volumes_stay_in_their_zone)
 }
 END_TEST
 
+START_TEST(an_exclusive_claim_has_one_pod)
+{
+    struct world w;
+    begin(&w);
+    add_node(&w, "n1", "4");
+    add_volume(&w, "own");
+    add_volume(&w, "shared");
+    fake_change(w.api, "v1/persistentvolumeclaims", "default", "own", "{\"spec\":{\"accessModes\":[\"ReadWriteOncePod\"]}}");
+    start_scheduler(&w);
+    add_pod(&w, "bystander", "100m", "\"priority\":1," USES("shared"));
+    add_pod(&w, "first", "100m", "\"priority\":2," USES("own"));
+    fake_eventually(is_on(&w, "bystander", "n1") && is_on(&w, "first", "n1"));
+    add_pod(&w, "second", "100m", "\"priority\":2," USES("own"));
+    fake_eventually(is_unscheduled(&w, "second", "Unschedulable", "ReadWriteOncePod access mode already in-use"));
+    add_pod(&w, "vip", "100m", "\"priority\":1000," USES("own"));
+    fake_eventually(is_on(&w, "vip", "n1"));
+    ck_assert(!is_on(&w, "first", NULL) && !is_on(&w, "second", NULL) && is_on(&w, "bystander", "n1"));
+    fake_delete(w.api, "v1/pods", "default", "vip");
+    fake_eventually(is_on(&w, "second", "n1"));
+    end(&w);
+}
+END_TEST
+
+START_TEST(a_failed_preemption_is_repeated)
+{
+    struct world w;
+    begin(&w);
+    add_node(&w, "n1", "1");
+    add_pod(&w, "low", "1", "\"priority\":1,\"nodeName\":\"n1\"");
+    add_pod(&w, "vip", "1", "\"priority\":1000");
+    w.api->refuse_writes = true;
+    start_scheduler(&w);
+    fake_eventually(w.api->refused_deletions > 0);
+    pthread_mutex_lock(&w.api->lock);
+    w.api->refuse_writes = false;
+    pthread_mutex_unlock(&w.api->lock);
+    fake_eventually(is_on(&w, "vip", "n1"));
+    ck_assert(!is_on(&w, "low", NULL));
+    end(&w);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("scheduler");
@@ -403,8 +445,10 @@ int main(void)
     tcase_add_test(t, spreads_replicas_over_hosts);
     tcase_add_test(t, never_overcommits);
     tcase_add_test(t, preempts);
+    tcase_add_test(t, a_failed_preemption_is_repeated);
     tcase_add_test(t, preemption_minds_budgets);
     tcase_add_test(t, volumes_have_limits);
+    tcase_add_test(t, an_exclusive_claim_has_one_pod);
     tcase_add_test(t, volumes_stay_in_their_zone);
     suite_add_tcase(s, t);
     return suite_run(s);
