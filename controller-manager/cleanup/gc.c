@@ -208,8 +208,10 @@ static bool drop_owner_references(struct gc *gc, const char *path, const cJSON *
     return answer || is_object_gone(e) || set_error(err, &e);
 }
 
-/* Two objects that wait for each other's end would wait for ever. */
-static bool unblock_owners(struct gc *gc, const char *path, const cJSON *live, struct error **err)
+/* Two objects that wait for each other's end would wait for ever, so this one stops blocking its
+ * owners before it is deleted. */
+static bool unblock_owners_and_delete(struct gc *gc, const char *path, const cJSON *live,
+                                      struct error **err)
 {
     cleanup_json cJSON *patch = cJSON_CreateObject();
     json_set_str(patch, "metadata.uid", meta_uid(live));
@@ -220,7 +222,9 @@ static bool unblock_owners(struct gc *gc, const char *path, const cJSON *live, s
     json_set(patch, "metadata.ownerReferences", refs);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = kube_merge_patch(gc->deletions->client, path, patch, &e);
-    return answer || is_object_gone(e) || set_error(err, &e);
+    if (!answer)
+        return is_object_gone(e) || set_error(err, &e);
+    return delete_object(gc, path, answer, "Foreground", err);
 }
 
 /* Foreground deletion: when no dependent blocks any more, the object may go; else the dependents
@@ -299,13 +303,10 @@ static bool collect_if_unowned(struct gc *gc, const struct item *item, const cha
     }
     if (solid || orphaned)
         return !dangling && !waiting ? true : drop_owner_references(gc, path, live, keep, err);
-    if (waiting && item->has_dependents) {
-        if (item->dependents_wait && !unblock_owners(gc, path, live, err))
-            return false;
-        if (item->dependents_wait)
-            return false; /* the version has moved on: look again */
+    if (waiting && item->dependents_wait)
+        return unblock_owners_and_delete(gc, path, live, err);
+    if (waiting && item->has_dependents)
         return delete_object(gc, path, live, "Foreground", err);
-    }
     const char *policy = meta_has_finalizer(live, FINALIZER_ORPHAN)       ? "Orphan"
                          : meta_has_finalizer(live, FINALIZER_FOREGROUND) ? "Foreground"
                                                                           : "Background";
