@@ -69,7 +69,8 @@ static bool on_apply(void *server, const void *entry, size_t len)
     struct entry_reader r;
     if (!entry_open(&r, entry, len)) {
         if (entry_is_newer(entry, len))
-            server_fail(s, "A log entry cannot be read", "it is of a newer version");
+            server_fail_advised(s, "A log entry cannot be read", "it is of a newer version",
+                                FORMAT_ADVICE);
         else
             server_repair(s, "A log entry cannot be read", "it is damaged");
         return false;

@@ -37,11 +37,6 @@
 #define SHRINK_MS      5000
 #define UNMAP_MS       10000 /* how often files without references are unmapped */
 
-#define FORMAT_ADVICE                                                                              \
-    "nothing is damaged: start the etcd-lite that wrote it, or replace this member by a fresh "    \
-    "one "                                                                                         \
-    "(etcdctl member remove, member add), or restore a backup (etcd-lite restore)"
-
 struct snapshots {
     struct server *server;
     char *dir, *raft_dir;

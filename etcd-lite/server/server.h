@@ -57,6 +57,9 @@ void op_set_command(struct op *op, const struct command *c);
 #define DAMAGE_ADVICE                                                                              \
     "its data is damaged: check the disk; replace this member by a fresh one (etcdctl member "     \
     "remove, member add), or restore a backup"
+#define FORMAT_ADVICE                                                                              \
+    "nothing is damaged: start the etcd-lite that wrote it, or replace this member by a fresh "    \
+    "one (etcdctl member remove, member add), or restore a backup (etcd-lite restore)"
 #define LAST_COPY_ADVICE                                                                           \
     "keep this data directory: it may be the last good copy; stop all members, and begin a new "   \
     "cluster with it (etcd-lite restore DATA-DIRECTORY)"
