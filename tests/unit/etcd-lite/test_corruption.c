@@ -200,6 +200,31 @@ START_TEST(the_leader_waits_for_a_member_that_is_connected_later)
 }
 END_TEST
 
+/* Members that have compacted further send another hash for the same data. */
+START_TEST(compares_as_of_the_later_compaction)
+{
+    struct state theirs;
+    state_init(&theirs, test_now_ms);
+    put(&theirs, "a", "b", 0);
+    put(&theirs, "a", _i == SAME ? "c" : "damaged", 0);
+    put(&server.state, "a", "c", 0);
+    int64_t revision = mvcc_revision(theirs.kv);
+    put(&theirs, "d", "e", 0);
+    put(&server.state, "d", "e", 0);
+    ck_assert_int_eq(compact(&theirs, revision), KV_OK);
+    uint32_t hash = store_hash_now(&theirs, 0);
+    state_clear(&theirs);
+    ck_assert_uint_ne(hash, store_hash_now(&server.state, 0));
+
+    connect_to(SECOND);
+    connect_to(THIRD);
+    answer_with(SECOND, KV_OK, hash, (uint64_t)revision);
+    answer_with(THIRD, KV_OK, hash, (uint64_t)revision);
+    run_after(0);
+    ck_assert(_i == SAME ? serves() : ended);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("corruption");
@@ -213,6 +238,7 @@ int main(void)
     tcase_add_test(t, catches_up_with_a_compaction_and_compares_then);
     tcase_add_test(t, serves_if_it_does_not_catch_up_in_time);
     tcase_add_test(t, the_leader_waits_for_a_member_that_is_connected_later);
+    tcase_add_loop_test(t, compares_as_of_the_later_compaction, SAME, OTHER + 1);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

@@ -1,4 +1,5 @@
 /* Watches: what clients get, whatever their pace. */
+#include "common/base/mem.h"
 #include "etcd-lite/kv/state.h"
 #include "kv_test.h"
 #include "etcd-lite/kv/watch.h"
@@ -279,6 +280,24 @@ START_TEST(random_pace)
 }
 END_TEST
 
+/* The table of watchers of single keys grows twice. */
+START_TEST(many_keys_are_watched)
+{
+    static struct client clients[300];
+    char keys[ARRAY_LEN(clients)][8];
+    for (size_t i = 0; i < ARRAY_LEN(clients); i++) {
+        snprintf(keys[i], sizeof(keys[i]), "k%zu", i);
+        add(&clients[i], keys[i], "", 0);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(clients); i++)
+        do_put(keys[i], "v");
+    for (size_t i = 0; i < ARRAY_LEN(clients); i++) {
+        cleanup_free char *wanted = mem_printf("k%zu=v ", i);
+        ck_assert_str_eq(clients[i].got, wanted);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("watch");
@@ -290,6 +309,7 @@ int main(void)
     tcase_add_test(t, a_slow_client_loses_nothing);
     tcase_add_test(t, compacted_away);
     tcase_add_test(t, progress);
+    tcase_add_test(t, many_keys_are_watched);
     tcase_add_test(t, store_replaced);
     tcase_add_loop_test(t, random_pace, 0, 20);
     suite_add_tcase(suite, t);
