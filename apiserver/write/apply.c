@@ -51,10 +51,10 @@ static cJSON *make_applied(struct update *u, const cJSON *current, struct error 
     const struct application *a = u->userdata;
     const char *uid = json_str_or(a->applied, "metadata.uid", "");
     if (*uid && strcmp(uid, json_str_or(current, "metadata.uid", "")) != 0) {
-        cleanup_free char *why =
-            mem_printf("Precondition failed: UID in precondition: %s, UID in object meta: %s", uid,
-                       json_str_or(current, "metadata.uid", ""));
-        api_error_conflict(err, u->w->r, u->w->name, why);
+        cleanup_field_errors struct field_errors errors = {0};
+        field_invalid_str(&errors, PATH_CHILD(PATH_ROOT("metadata"), "uid"), uid,
+                          "field is immutable");
+        field_errors_check(&errors, u->w->r->group, u->w->r->kind, u->w->name, err);
         return NULL;
     }
     return merge_applied(u->w, current, a->applied, a->who, a->force, err);
@@ -133,10 +133,15 @@ static void create_applied(struct write *w, const struct application *a)
 {
     cleanup_error struct error *err = NULL;
     cJSON *object = NULL;
-    if (*json_str_or(a->applied, "metadata.uid", ""))
-        api_error_not_found(&err, w->r, w->name);
-    else if (meta_check_name(w, a->applied, &err) && write_may_create(w, &err))
+    const char *uid = json_str_or(a->applied, "metadata.uid", "");
+    if (*uid) {
+        cleanup_free char *why = mem_printf(
+            "uid mismatch: the provided object specified uid %s, and no existing object was found",
+            uid);
+        api_error_conflict(&err, w->r, w->name, why);
+    } else if (meta_check_name(w, a->applied, &err) && write_may_create(w, &err)) {
         object = merge_applied(w, NULL, a->applied, a->who, a->force, &err);
+    }
     if (object) {
         write_create_object(w, object);
     } else {
