@@ -179,6 +179,21 @@ static bool check_attributes(const cJSON *review, const char *kind, struct error
            check_metadata_and_labels(review, kind, err);
 }
 
+/* The right to create a local review covers only questions about its namespace. */
+static bool check_local(const cJSON *review, const char *kind, const char *ns, struct error **err)
+{
+    cleanup_field_errors struct field_errors errors = {0};
+    const cJSON *path = json_path(review, "spec.nonResourceAttributes");
+    const char *asked = json_str_or(review, "spec.resourceAttributes.namespace", "");
+    if (path)
+        field_invalid(&errors, PATH_ROOT("spec.nonResourceAttributes"), path,
+                      "disallowed on this kind of request");
+    else if (strcmp(asked, ns) != 0)
+        field_invalid_str(&errors, PATH_ROOT("spec.resourceAttributes.namespace"), asked,
+                          "must match metadata.namespace");
+    return field_errors_check(&errors, "authorization.k8s.io", kind, "", err);
+}
+
 /* Reviews about somebody else name the user in their spec. */
 static bool review_subject_access(cJSON *review, const char *kind, struct error **err)
 {
@@ -278,11 +293,7 @@ bool access_review(struct api_request *req, cJSON *object, struct error **err)
         review_user_access(&req->user, object);
         return true;
     }
-    if (!strcmp(kind, "LocalSubjectAccessReview") &&
-        strcmp(json_str_or(object, "spec.resourceAttributes.namespace", ""), req->info.ns) != 0) {
-        error_set(err, 400, "BadRequest",
-                  "spec.resourceAttributes.namespace must match namespace: %s", req->info.ns);
+    if (!strcmp(kind, "LocalSubjectAccessReview") && !check_local(object, kind, req->info.ns, err))
         return false;
-    }
     return review_subject_access(object, kind, err);
 }
