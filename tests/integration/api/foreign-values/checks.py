@@ -67,6 +67,21 @@ def check_node_ports():
     store.put("/registry/ranges/servicenodeports/31003", "/registry/services/specs/default/gone")
 
 
+def check_port_bitmap():
+    """kube-apiserver's record of its node ports is one big-endian number, whose lowest bit is the first port."""
+    key, theirs = "/registry/ranges/servicenodeports", 1 << 1
+
+    def has_bits(bits):
+        return field(3, bits.to_bytes(3, "big")) in store.get(key)
+
+    kind = field(1, field(1, b"v1") + field(2, b"RangeAllocation"))
+    store.put(key, b"k8s\0" + kind + field(2, field(2, b"32000-32019") + field(3, bytes([theirs]))))
+    api.must("POST", SERVICES, service("marked", 32017))
+    check("a new node port is marked in kube-apiserver's bitmap", eventually(lambda: has_bits(theirs | 1 << 17)), store.get(key))
+    api.must("DELETE", f"{SERVICES}/marked")
+    check("a freed port is cleared, and one without a Service yet stays", eventually(lambda: has_bits(theirs)), store.get(key))
+
+
 def check_definition_formats():
     def definition(**properties):
         return named("things.formats.example", spec={
@@ -113,6 +128,7 @@ def is_ready(server):
 
 check_unknown_fields()
 check_unreadable_values()
+check_port_bitmap()
 check_node_ports()
 check_definition_formats()
 check_revision_bytes()
