@@ -129,19 +129,20 @@ void cgroup_each_pid(const struct cgroup *g, void (*fn)(void *userdata, pid_t pi
 
 struct signalled {
     int signal;
+    pid_t except;
     int count;
 };
 
 static void signal_one(void *userdata, pid_t pid)
 {
     struct signalled *s = userdata;
-    if (pid != getpid() && kill(pid, s->signal) == 0)
+    if (pid != getpid() && pid != s->except && kill(pid, s->signal) == 0)
         s->count++;
 }
 
-void cgroup_signal(const struct cgroup *g, int signal)
+void cgroup_signal(const struct cgroup *g, int signal, pid_t except)
 {
-    struct signalled s = {.signal = signal};
+    struct signalled s = {.signal = signal, .except = except};
     cgroup_each_pid(g, signal_one, &s);
 }
 

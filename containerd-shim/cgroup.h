@@ -25,7 +25,8 @@ bool cgroup_read(const struct cgroup *g, const char *controller, const char *fil
                  struct buf *content);
 /* Calls fn for each process in it and below. */
 void cgroup_each_pid(const struct cgroup *g, void (*fn)(void *userdata, pid_t pid), void *userdata);
-void cgroup_signal(const struct cgroup *g, int signal);
+/* Signals each of them but `except`, which may be 0. */
+void cgroup_signal(const struct cgroup *g, int signal, pid_t except);
 /* Kills all that is in it, also what is forked meanwhile. */
 void cgroup_kill(const struct cgroup *g);
 

@@ -147,8 +147,8 @@ static void kill_process(struct call *call)
     if (r->all && !*p->id) {
         if (r->signal == SIGKILL)
             cgroup_kill(&c->cgroup);
-        else
-            cgroup_signal(&c->cgroup, (int)r->signal);
+        else /* the first process gets it below, even if the group is unknown */
+            cgroup_signal(&c->cgroup, (int)r->signal, p->state == PROCESS_STOPPED ? 0 : p->pid);
         if (p->state == PROCESS_STOPPED) {
             call_done(call);
             return;

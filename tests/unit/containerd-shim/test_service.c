@@ -3,6 +3,8 @@
 #include "tests/unit/accept_failures.h"
 #include "tests/unit/suite.h"
 #include <poll.h>
+#include <sched.h>
+#include <sys/mount.h>
 
 /* Ways in which a container is made and writes. */
 static const char *const configurations[] = {
@@ -287,6 +289,53 @@ START_TEST(an_exec_meets_the_end_of_its_container)
 }
 END_TEST
 
+/* Two processes, one of them in a group below the container's. Each counts the signals 40, which
+ * are queued, until 41 arrives. The exit status has a digit for each. */
+static const char signal_counter[] =
+    "exec python3 -c '\n"
+    "import os, signal\n"
+    "signal.pthread_sigmask(signal.SIG_BLOCK, {40, 41})\n"
+    "os.makedirs(\"/sys/fs/cgroup/memory/box/inner\")\n"
+    "child = os.fork()\n"
+    "if child:\n"
+    "    for group, pid in (\"box\", os.getpid()), (\"box/inner\", child):\n"
+    "        with open(f\"/sys/fs/cgroup/memory/{group}/cgroup.procs\", \"w\") as file:\n"
+    "            print(pid, file=file)\n"
+    "    print(\"ready\", end=\"\", flush=True)\n"
+    "count = 0\n"
+    "while (got := signal.sigtimedwait({40, 41}, 300)) and got.si_signo == 40:\n"
+    "    count += 1\n"
+    "os._exit(10 * count + (os.wait()[1] >> 8) if child else count)'\n";
+
+START_TEST(a_signal_for_all_reaches_each_process_once)
+{
+    ck_assert_int_eq(unshare(CLONE_NEWNS), 0);
+    ck_assert_int_eq(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), 0);
+    ck_assert_int_eq(mount("groups", "/sys/fs/cgroup", "tmpfs", 0, NULL), 0);
+    struct fake f;
+    fake_start(&f, signal_counter);
+    write_file(f.bundle, "config.json", "{\"linux\":{\"cgroupsPath\":\"/box\"}}", 0600);
+    cleanup_free char *out = mem_printf("%s/out", f.dir);
+    ck_assert_int_eq(mkfifo(out, 0700), 0);
+    cleanup_close int reader = open(out, O_RDONLY | O_NONBLOCK);
+    fcntl(reader, F_SETFL, 0);
+    ck_assert_int_eq(create(&f, out), 0);
+    expect_created(&f, true);
+    Shim__ProcessRequest first = process("");
+    ck_assert_int_eq(fake_call(&f, "Start", &first.base), 0);
+    expect_started(&f);
+    char text[8];
+    ck_assert_int_eq(read(reader, text, sizeof(text)), 5);
+    Shim__KillRequest kill = SHIM__KILL_REQUEST__INIT;
+    kill.id = "box";
+    kill.all = true;
+    for (kill.signal = 40; kill.signal <= 41; kill.signal++)
+        ck_assert_int_eq(fake_call(&f, "Kill", &kill.base), 0);
+    expect_exit(&f, "box", 11);
+    fake_stop(&f);
+}
+END_TEST
+
 /* That is how containerd cleans up when the kubelet has hung up during a start. */
 START_TEST(a_container_is_killed_before_its_start)
 {
@@ -433,6 +482,7 @@ int main(void)
     tcase_add_loop_test(t, a_start_waits_for_a_reader_while_one_may_come, false, true + 1);
     tcase_add_test(t, a_new_containerd_hears_what_the_old_one_did_not);
     tcase_add_test(t, a_failure_has_the_runtimes_words);
+    tcase_add_test(t, a_signal_for_all_reaches_each_process_once);
     tcase_add_test(t, nonsense_is_refused);
     tcase_add_test(t, accepting_pauses_without_descriptors);
     suite_add_tcase(s, t);
