@@ -1,7 +1,11 @@
 /* CSI volumes, inline or persistent. The calls to their drivers are in kubelet/csi/. */
+#include <errno.h>
+#include <unistd.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/json/json.h"
 #include "kubelet/csi/csi.h"
+#include "kubelet/files/volume_dirs.h"
 #include "kubelet/volume/type.h"
 #include "kubelet/volume/volume.h"
 
@@ -39,6 +43,27 @@ static bool unpublish_volumes(const struct volume_node *n, const char *pod_uid, 
     return !n->csi || csi_teardown(n->csi, pod_dir, err);
 }
 
+/* A volume that is still there has no readable record, so it may be a persistent one, and files at
+ * its path may be the user's data. */
+static bool remove_mount_points(const struct volume_node *n, const char *pod_uid,
+                                struct error **err)
+{
+    cleanup_free char *pod_dir = volumes_pod_dir(n, pod_uid);
+    cleanup_free char *parent = mem_printf("%s/volumes/" CSI_PLUGIN, pod_dir);
+    cleanup_json cJSON *dirs = cJSON_CreateArray();
+    if (!volume_dirs_list(parent, dirs, err))
+        return false;
+    const cJSON *dir;
+    cJSON_ArrayForEach (dir, dirs) {
+        cleanup_free char *path = csi_target_path(dir->valuestring, NULL);
+        if (rmdir(path) != 0 && errno != ENOENT && errno != ENOTDIR) {
+            error_set_errno(err, errno, "remove %s", path);
+            return false;
+        }
+    }
+    return true;
+}
+
 const struct volume_type csi_volume_type = {
     .field = "csi",
     .plugin = CSI_PLUGIN,
@@ -51,4 +76,5 @@ const struct volume_type csi_volume_type = {
     .device_path = published_path,
     .poll_usage = poll_usage,
     .before_unmount = unpublish_volumes,
+    .after_unmount = remove_mount_points,
 };
