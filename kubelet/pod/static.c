@@ -38,12 +38,6 @@ bool is_mirror_pod(const cJSON *pod)
     return annotation(pod, ANNOTATION_MIRROR) != NULL;
 }
 
-bool is_static_pod(const cJSON *pod)
-{
-    const char *source = annotation(pod, ANNOTATION_SOURCE);
-    return source && strcmp(source, "api") != 0;
-}
-
 /* --- from a file to a pod --- */
 
 /* A static pod must be able to run without the API: nothing of it may come from there. */

@@ -17,7 +17,6 @@ struct static_pods *static_pods_start(struct kubelet *k, const char *path);
 void static_pods_stop(struct static_pods *s); /* waits; NULL is fine */
 
 bool is_mirror_pod(const cJSON *pod);
-bool is_static_pod(const cJSON *pod);
 /* What the API tells of a mirror pod. */
 void static_mirror_changed(struct kubelet *k, enum informer_event event,
                            struct kube_object *mirror);

@@ -25,7 +25,10 @@ START_TEST(test_defaults)
     ck_assert_str_eq(
         json_map_str(json_path(pod, "metadata.annotations"), "kubernetes.io/config.hash"),
         json_str(pod, "metadata.uid"));
-    ck_assert(is_static_pod(pod) && !is_mirror_pod(pod) && pod_is_critical(pod));
+    ck_assert_str_eq(
+        json_map_str(json_path(pod, "metadata.annotations"), "kubernetes.io/config.source"),
+        "file");
+    ck_assert(!is_mirror_pod(pod) && pod_is_critical(pod));
     ck_assert_str_eq(json_str(json_path(pod, "spec.tolerations")->child, "operator"), "Exists");
 }
 END_TEST
@@ -85,6 +88,32 @@ START_TEST(test_resource_claims)
 }
 END_TEST
 
+static const char *const volume_sources[][2] = {
+    {"configMap: {name: a}", "configmaps"},
+    {"secret: {secretName: a}", "secrets"},
+    {"persistentVolumeClaim: {claimName: a}", "persistentvolumeclaims"},
+    {"ephemeral: {volumeClaimTemplate: {}}", "ephemeral volumes"},
+    {"projected: {sources: [{downwardAPI: {}}, {serviceAccountToken: {path: a}}]}", "tokens"},
+    {"emptyDir: {}, secret: {secretName: a}", "secrets"},
+    {"projected: {sources: [{downwardAPI: {}}]}", NULL},
+    {"hostPath: {path: /a}", NULL},
+};
+
+START_TEST(test_volumes_that_need_the_api)
+{
+    cleanup_free char *text =
+        mem_printf("apiVersion: v1\nkind: Pod\nmetadata: {name: x}\n"
+                   "spec: {containers: [{name: c, image: i}], volumes: [{name: v, %s}]}\n",
+                   volume_sources[_i][0]);
+    cleanup_error struct error *e = NULL;
+    cleanup_json cJSON *pod = parse(text, &e);
+    const char *needed = volume_sources[_i][1];
+    ck_assert_int_eq(pod == NULL, needed != NULL);
+    if (needed)
+        ck_assert_msg(strstr(error_message(e), needed), "%s", error_message(e));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("static");
@@ -93,6 +122,7 @@ int main(void)
     tcase_add_test(t, test_uid_follows_content);
     tcase_add_test(t, test_refused);
     tcase_add_test(t, test_resource_claims);
+    tcase_add_loop_test(t, test_volumes_that_need_the_api, 0, ARRAY_LEN(volume_sources));
     suite_add_tcase(s, t);
     return suite_run(s);
 }
