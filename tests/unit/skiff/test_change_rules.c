@@ -97,6 +97,21 @@ static const char *const mistaken[][2] = {
     {"scheduler: {extraArgs: {bind_address: 192.0.2.99}}", "scheduler.extraArgs: bind-address: "},
     {"scheduler: {extraArgs: {tls-cert-file: /etc/passwd}}", "holds no certificate"},
     {"proxy: {extraArgs: {cleanup: true}}", "makes the program exit"},
+    {"backup: {timeout: 10ms}", "too short for a backup"},
+    {"localAPIEndpoint: {publicAddress: 127.0.0.1}", "other machines can reach"},
+    {"tracing: {endpoint: 'http://:4318'}", "has no host"},
+    {"nodeRegistration: {behindNAT: true}", "only a worker"},
+    {"scheduler: {extraArgs: {tls-private-key-file: /etc/passwd}}", "holds no key"},
+    {"scheduler: {extraArgs: {kubeconfig: /etc/passwd}}", "is not a kubeconfig"},
+    {"etcd: {local: {extraArgs: {client-crl-file: /etc/passwd}}}", "holds no revocation list"},
+    {"nodeRegistration: {kubeletExtraArgs: {node-ip: '127.0.0.1,192.0.2.99'}}",
+     "not an address of"},
+    {"nodeRegistration: {kubeletExtraArgs: {node-labels: 'a=b,c=d e'}}", "must be valid labels"},
+    {"nodeRegistration: {kubeletExtraArgs: {node-labels: node-role.kubernetes.io/a=}}",
+     "may not set"},
+    {"nodeRegistration: {kubeletExtraArgs: {cgroup-root: pods}}", "must begin with a slash"},
+    {"nodeRegistration: {kubeletExtraArgs: {container-runtime-endpoint: 'unix:///none'}}",
+     "no such socket"},
 };
 
 START_TEST(a_mistaken_value_is_refused_only_when_it_is_new)
