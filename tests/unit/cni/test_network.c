@@ -189,6 +189,27 @@ START_TEST(files_of_an_earlier_boot_are_removed)
 }
 END_TEST
 
+#define FIVE_ADDRESSES "{\"ranges\":[\"10.9.1.0/29\"]}"
+
+START_TEST(a_full_range_gives_away_only_the_address_of_a_pod_that_is_gone)
+{
+    ck_assert_int_eq(unshare(CLONE_NEWNS), 0);
+    shell("mount --make-rprivate / && mount -t tmpfs results /var/lib");
+    ck_assert_str_eq(call('A', "running", netns, FIVE_ADDRESSES), "");
+    /* The runtime has saved a result for each pod that it has not deleted yet. */
+    shell("pod ip link set eth0 down name first && mkdir -p /var/lib/cni/results && "
+          "touch /var/lib/cni/results/net-known-eth0 && cd $root/net && "
+          "for i in 3 4 5; do printf 'known\\r\\neth0' >10.9.1.$i; done && "
+          "touch -d '1 hour ago' 10.9.1.* && printf 'gone\\r\\neth0' >10.9.1.6");
+    ck_assert_str_eq(call('A', "new", netns, FIVE_ADDRESSES),
+                     "all addresses of 10.9.1.0/29 are taken");
+    shell("touch -d '1 hour ago' $root/net/10.9.1.6");
+    ck_assert_str_eq(call('A', "new", netns, FIVE_ADDRESSES), "");
+    shell("cd $root/net && grep -q new 10.9.1.6 && grep -q running 10.9.1.2 && "
+          "grep -q known 10.9.1.3");
+}
+END_TEST
+
 /* Does a pod that sends to 127.0.0.1 by way of the host get to what listens there? */
 static bool pod_reaches_host_loopback(void)
 {
@@ -235,6 +256,7 @@ int main(void)
     tcase_add_test(t, of_another_plugin);
     tcase_add_test(t, host_ports);
     tcase_add_test(t, files_of_an_earlier_boot_are_removed);
+    tcase_add_test(t, a_full_range_gives_away_only_the_address_of_a_pod_that_is_gone);
     tcase_add_test(t, host_loopback_is_not_for_pods);
     suite_add_tcase(s, t);
     return suite_run(s);
