@@ -213,6 +213,8 @@ on Edge sh -c 'umount /var/lib/kubelet/mounted && rmdir /var/lib/kubelet/mounted
 check "the user's settings, manifest and certificate are kept, and no other file" on Edge sh -ec \
     'cd /etc/kubernetes; rm skiff.yaml addons/web.yaml pki/oidc-ca.crt; find . -type f; rmdir addons pki ../kubernetes'
 check_empty "no rule, link, mount, process or unit is left" traces Edge
+check_output "a dry run names the volumes" '/var/lib/skiff/volumes' on Edge skiff reset --yes --delete-volumes --dry-run
+check_output "and leaves their data" "^$written\$" sh -c "cat $root/var/lib/skiff/volumes/*/index.html"
 check "volumes are deleted on request" on Edge skiff reset --yes --delete-volumes
 check "the package is purged" on Edge dpkg --purge skiff
 check "which keeps the backups" on Edge sh -ec 'cd /var/lib; rm skiff/backups/*.tar.gz; rmdir skiff/backups skiff'
@@ -225,6 +227,10 @@ head -c 2000 "$MACHINES/cluster.tar.gz" >"$MACHINES/spare/root/cluster.tar.gz"
 check_fails "half a backup is refused" 'is damaged' typed spare "Restore"
 check_empty "and changes nothing" traces spare
 cp "$MACHINES/cluster.tar.gz" "$MACHINES/spare/root/"
+other_ca=$MACHINES/spare/etc/kubernetes/pki/ca.crt
+tar -xOf "$MACHINES/cluster.tar.gz" kubernetes/pki/front-proxy-ca.crt | install -D /dev/stdin "$other_ca"
+check_fails "a backup is not restored over the CA of another cluster" 'another cluster.*move /etc/kubernetes/pki' typed spare "Restore"
+check "which is the only file there" sh -ec "rm '$other_ca'; rmdir '${other_ca%/*}'"
 check "one command restores the whole one" typed spare "Restore"
 check_output "with its Secrets" "^$(printf plain-to-see | base64)\$" on spare skiff kubectl get secret password -o 'jsonpath={.data.value}'
 check "its manifests and the user's own files" ls "$MACHINES"/spare/etc/kubernetes/{addons/web.yaml,pki/oidc-ca.crt}
