@@ -6,7 +6,7 @@
 #   make envtest        build/envtest for controller-runtime's KUBEBUILDER_ASSETS, and an archive of it
 #   make release        all of these for amd64 and arm64 in build/release, with checksums and an SBOM; make test-release builds it twice
 #   make install        the packages' files without a package manager (DESTDIR=... PREFIX=/usr)
-#   make test           unit tests, linters and the main suites (SUITE='unit e2e-flow' chooses any); make test-all: all suites
+#   make test           unit tests, quick linters and the main suites (SUITE='unit e2e-flow' chooses any, V=1 prints all checks); make test-all: all suites
 #   make bench          figures beside the peers (AGAINST=previous, or a version or a commit, adds that release)
 #   make test-vm        virtual machines: as hosts of the sandbox, with the package on Debian 13, and on arm64 (long without KVM)
 #   make test-debian    the README's commands on a bare Debian 12 and 13; unit tests on the other release, and a store of members of both
@@ -21,7 +21,7 @@
 #   make coverage       line and branch coverage of the product by directory, over all suites (SUITE=... chooses)
 #   make churn          looks for leaks while pods, Services, CRDs and exec sessions come and go for CHURN_SECONDS
 #   make docs           regenerates docs/flags.md from the programs' own tables
-#   make lint           floors and linters as in `make test`, and cppcheck and clang's warnings on all of the product
+#   make lint           all linters, and cppcheck and clang's warnings on all of the product (needs tests/packages-lint.txt)
 #   make DEBIAN_ROOT=1  builds in a Debian root under build/, as on all systems but Debian 12 and 13; 0 uses the system's packages
 SHELL := /bin/bash
 # Trying the built-in rules on thousands of headers would add a second to every call.

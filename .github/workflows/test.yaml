@@ -18,6 +18,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: sudo make test
+      - run: sudo make test SUITE=lint-analysis
       - if: failure()
         run: sudo tar -C build -czf test-logs.tar.gz test-logs
       - if: failure()

@@ -69,7 +69,7 @@ prepare_checkout() {
     is_first_build=
     [[ -x $RELAY || -n ${NO_BUILD:-} ]] || is_first_build=1
     if [[ -n $is_first_build ]]; then
-        echo "The first run installs packages and compiles Skiff, which takes two to three minutes on two cores."
+        echo "The first run installs packages and compiles Skiff, which takes two to five minutes on two cores."
         step "package lists" update_package_lists
         local -x PACKAGE_LISTS_ARE_CURRENT=1
     fi
