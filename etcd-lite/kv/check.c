@@ -36,7 +36,9 @@ static enum kv_status check_ops(const struct msg_list *ops, int depth, size_t ma
 
 static enum kv_status check_txn_at(const struct txn_request *r, int depth, size_t max_ops)
 {
-    if (depth > MSG_MAX_DEPTH)
+    /* It must be decoded again from the log, where the command is one more message around it. Each
+     * level adds two: the operation, and the request in it. */
+    if (1 + 2 * (depth + 1) > MSG_MAX_DEPTH)
         return KV_TOO_MANY_OPS;
     size_t n = r->compare.n;
     if (r->success.n > n)
@@ -64,10 +66,10 @@ static enum kv_status check_ops(const struct msg_list *ops, int depth, size_t ma
             s = check_put(op[i].put);
         else if (op[i].delete_range)
             s = check_delete_range(op[i].delete_range);
-        else if (op[i].txn)
-            s = check_txn_at(op[i].txn, depth + 1, max_ops);
-        else
+        else if (!op[i].txn)
             s = KV_KEY_NOT_FOUND; /* etcd's answer to an operation that is none */
+        if (!s && op[i].txn)
+            s = check_txn_at(op[i].txn, depth + 1, max_ops);
     }
     return s;
 }

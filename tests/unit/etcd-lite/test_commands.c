@@ -247,6 +247,29 @@ START_TEST(a_change_must_leave_a_majority_of_started_voters)
 }
 END_TEST
 
+/* A command that cannot be decoded would stop every member that applies it. */
+START_TEST(a_transaction_too_deep_for_the_log_is_refused)
+{
+    enum { MAX_LEVELS = 49 };
+    struct put_request request = {.key = B("a")};
+    struct range_request range = {.key = B("a")};
+    struct request_op ops[MAX_LEVELS + 1] = {{.put = &request}};
+    struct txn_request txns[MAX_LEVELS + 1];
+    for (size_t i = 0; i <= MAX_LEVELS; i++) {
+        /* The decoder does not refuse an operation that is of two kinds. */
+        if (i > 0)
+            ops[i] = (struct request_op){.txn = &txns[i - 1], .range = _i ? &range : NULL};
+        txns[i] = (struct txn_request){.success = {.items = &ops[i], .n = 1}};
+        cleanup_buf struct buf wire = {0};
+        msg_encode(&command_type, &(struct command){.txn = &txns[i]}, &wire);
+        bool decodes = msg_decode(&command_type, wire.data, wire.len, &(struct command){0}, &arena);
+        ck_assert(decodes == (i < MAX_LEVELS));
+        ck_assert_int_eq(check_txn(&txns[i], TXN_DEFAULT_MAX_OPS),
+                         decodes ? KV_OK : KV_TOO_MANY_OPS);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("commands");
@@ -257,6 +280,7 @@ int main(void)
     tcase_add_test(t, a_range_is_filtered_sorted_and_limited);
     tcase_add_test(t, a_removed_member_never_returns_and_the_last_one_stays);
     tcase_add_loop_test(t, a_change_must_leave_a_majority_of_started_voters, 0, ARRAY_LEN(quorums));
+    tcase_add_loop_test(t, a_transaction_too_deep_for_the_log_is_refused, 0, 2);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
