@@ -7,6 +7,7 @@
 #define node_term              term_in_test
 #define peers_send             send_to_test
 #define server_fail_advised    note_failure
+#define server_repair          note_repair
 #define server_propose         note_alarm
 #define node_is_leader         leads_in_test
 #include "etcd-lite/server/corruption.c"
@@ -18,7 +19,7 @@ static struct other {
     unsigned questions;
     uint64_t id, revision, compact_revision; /* of the last one */
 } others[THIRD + 1];
-static bool leads, ended;
+static bool leads, ended, repairs;
 static int64_t alarm_for;
 
 bool send_to_test(struct peers *peers, uint64_t to, uint8_t type, const void *payload, size_t len)
@@ -37,6 +38,12 @@ void note_failure(struct server *s, const char *what, const char *why, const cha
 {
     (void)s, (void)what, (void)why, (void)advice;
     ended = true;
+}
+
+void note_repair(struct server *s, const char *what, const char *why)
+{
+    (void)s, (void)what, (void)why;
+    repairs = true;
 }
 
 void note_alarm(struct server *s, const struct command *c)
@@ -60,7 +67,7 @@ static void setup(void)
 {
     server = (struct server){.o = {.member_id = SELF, .initial_check = true}, .ready = true};
     memset(others, 0, sizeof(others));
-    leads = ended = false;
+    leads = ended = repairs = false;
     alarm_for = -1;
     uv_loop_init(&server.loop);
     state_init(&server.state, test_now_ms);
@@ -225,6 +232,50 @@ START_TEST(compares_as_of_the_later_compaction)
 }
 END_TEST
 
+/* The others' hashes are given as differences from ours. */
+static const struct {
+    uint32_t second, third;
+    bool auto_repair, repairs, ends;
+    int64_t alarm_for;
+} mismatches[] = {
+    {1, 1, true, true, false, SELF},
+    {1, 1, false, false, true, SELF},
+    {1, 2, true, false, true, 0}, /* no majority: ours may be the right data */
+    {1, 0, true, false, false, SECOND},
+};
+
+static void answer_with_mismatch(int row)
+{
+    uint32_t ours = store_hash_now(&server.state, 0);
+    answer_with(SECOND, KV_OK, ours ^ mismatches[row].second, others[SECOND].compact_revision);
+    answer_with(THIRD, KV_OK, ours ^ mismatches[row].third, others[THIRD].compact_revision);
+}
+
+START_TEST(repairs_at_start_only_if_a_majority_agrees_on_other_data)
+{
+    server.o.auto_repair = mismatches[_i].auto_repair;
+    connect_to(SECOND);
+    connect_to(THIRD);
+    answer_with_mismatch(_i);
+    ck_assert(repairs == mismatches[_i].repairs && ended == mismatches[_i].ends);
+    ck_assert_int_eq(alarm_for, -1);
+}
+END_TEST
+
+START_TEST(the_alarm_names_a_member_only_if_a_majority_differs_from_it)
+{
+    server.o.auto_repair = mismatches[_i].auto_repair;
+    server.o.corrupt_check_ms = 1000;
+    others[SECOND].connected = others[THIRD].connected = true;
+    server.corruption->initial_over = leads = true;
+    run_after(1000);
+    server.o.corrupt_check_ms = 0;
+    answer_with_mismatch(_i);
+    ck_assert_int_eq(alarm_for, mismatches[_i].alarm_for);
+    ck_assert(!repairs && !ended);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("corruption");
@@ -239,6 +290,10 @@ int main(void)
     tcase_add_test(t, serves_if_it_does_not_catch_up_in_time);
     tcase_add_test(t, the_leader_waits_for_a_member_that_is_connected_later);
     tcase_add_loop_test(t, compares_as_of_the_later_compaction, SAME, OTHER + 1);
+    tcase_add_loop_test(t, repairs_at_start_only_if_a_majority_agrees_on_other_data, 0,
+                        ARRAY_LEN(mismatches));
+    tcase_add_loop_test(t, the_alarm_names_a_member_only_if_a_majority_differs_from_it, 0,
+                        ARRAY_LEN(mismatches));
     suite_add_tcase(s, t);
     return suite_run(s);
 }

@@ -53,12 +53,42 @@ START_TEST(an_entry_of_a_newer_release_is_not_damage)
 }
 END_TEST
 
+/* Its checksum is right, so every member has the same entry and a repair would not help. */
+START_TEST(a_malformed_command_stops_the_member_without_a_repair)
+{
+    struct server server = {.o.auto_repair = true, .ready = true};
+    server.raft = consensus_new(&(struct consensus_options){.id = 1});
+    state_init(&server.state, test_now_ms);
+    cleanup_buf struct buf entry = {0};
+    entry_begin(&entry, (struct entry_origin){1, 1});
+    entry_add(&entry, 1, "\x0a\x7f", 2); /* a field that is longer than the command */
+    entry_add(&entry, 2, "", 0);
+    entry_finish(&entry);
+    repairs = false;
+    ck_assert(!on_apply(&server, entry.data, entry.len));
+    ck_assert(server.failed && !server.ready && !repairs);
+    state_clear(&server.state);
+    consensus_free(server.raft);
+}
+END_TEST
+
+START_TEST(no_repair_starts_if_it_is_turned_off_or_the_member_is_ending)
+{
+    struct server server = {.o.auto_repair = _i != 0, .stopping = _i == 1, .failed = _i == 2};
+    repairs = false;
+    server_repair(&server, "A log entry cannot be read", "it is damaged");
+    ck_assert(server.failed && !repairs);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("unreadable entry");
     TCase *t = tcase_create("all");
     tcase_add_test(t, a_damaged_entry_starts_a_repair);
     tcase_add_test(t, an_entry_of_a_newer_release_is_not_damage);
+    tcase_add_test(t, a_malformed_command_stops_the_member_without_a_repair);
+    tcase_add_loop_test(t, no_repair_starts_if_it_is_turned_off_or_the_member_is_ending, 0, 3);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
