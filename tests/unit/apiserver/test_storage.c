@@ -403,6 +403,47 @@ START_TEST(test_the_past)
 }
 END_TEST
 
+static atomic_int released;
+
+/* Stops the thread that follows the store. */
+static void hold_event(struct cache_watcher *w, struct cache_event *e)
+{
+    count_event(w, e);
+    eventually(&released, 1);
+}
+
+START_TEST(test_reloads_when_the_watch_cannot_resume)
+{
+    struct cache *c = storage_cache(storage, configmaps);
+    struct cache_watcher w = {.deliver = hold_event, .reset = count_reset};
+    uint64_t revision;
+    tree_root_unref(cache_watch_list(c, &w, &revision));
+    struct storage *behind = storage;
+    storage = new_storage();
+    cleanup_stored struct stored *a = create("a", "1", NULL);
+    ck_assert(eventually(&seen_events, 1));
+    etcd_watch_break(behind->watch);
+    stored_unref(storage_delete(storage, configmaps, "default", "a", NULL, 0, NULL, 0, NULL));
+    cleanup_stored struct stored *b = create("b", "1", NULL);
+    compact(b->revision);
+    storage_stop(storage);
+    storage = behind;
+    released = 1;
+    ck_assert(eventually(&resets, 1));
+    cache_unwatch(c, &w);
+    cleanup_stored struct stored *deleted = storage_get(storage, configmaps, "default", "a", NULL),
+                                 *added = storage_get(storage, configmaps, "default", "b", NULL);
+    ck_assert(!deleted && added);
+
+    /* A store that was restored from a backup is behind what has been seen of it. */
+    tree_root_unref(cache_watch_list(c, &w, &revision));
+    storage->revision += 1000;
+    stored_unref(storage_get(storage, configmaps, "default", "b", NULL));
+    ck_assert(eventually(&resets, 2));
+    cache_unwatch(c, &w);
+}
+END_TEST
+
 START_TEST(test_events_expire)
 {
     cleanup_error struct error *err = NULL;
@@ -558,6 +599,7 @@ int main(void)
     tcase_add_test(t, test_the_store_is_killed_and_returns);
     tcase_add_test(t, test_watchers_miss_nothing_across_a_restart);
     tcase_add_test(t, test_the_past);
+    tcase_add_test(t, test_reloads_when_the_watch_cannot_resume);
     tcase_add_test(t, test_events_expire);
     tcase_add_test(t, test_waiting_for_a_named_revision);
     tcase_add_test(t, test_values_of_others_are_ignored_or_shown);
