@@ -185,6 +185,13 @@ bool kms_seal(struct kms *k, const char *context, struct bytes plain, struct buf
 
 /* --- reading --- */
 
+static bool is_source_size(const Kms__Envelope *envelope, size_t size)
+{
+    if (envelope->source_type == SOURCE_IS_SEED)
+        return size >= SEED_BYTES;
+    return size == 16 || size == 24 || size == 32;
+}
+
 static bool unwrap_source(struct kms *k, const Kms__Envelope *envelope, bool insist,
                           struct buf *out, struct error **err)
 {
@@ -205,10 +212,13 @@ static bool unwrap_source(struct kms *k, const Kms__Envelope *envelope, bool ins
     request.annotations = envelope->annotations;
     request.n_annotations = envelope->n_annotations;
     cleanup_message Kms__Response *answer = ask_plugin(k, SERVICE "Decrypt", request, err);
-    if (answer && answer->data.len)
+    if (answer && is_source_size(envelope, answer->data.len))
         buf_add(out, answer->data.data, answer->data.len);
+    else if (answer)
+        error_setf(err, "the KMS plugin answered Decrypt with a key of %zu bytes",
+                   answer->data.len);
     remember_source(k, envelope->wrapped_source, bytes_of(out, 0));
-    return answer != NULL;
+    return out->len > 0;
 }
 
 enum opened kms_open(struct kms *k, const char *context, struct bytes sealed, bool insist,
