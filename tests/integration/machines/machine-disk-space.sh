@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Large disks run pods until 5 GiB are left, small ones until Kubernetes' percentages are, and a shortage is named.
+# A machine whose disk has lost the state file's content can still be reset.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
@@ -33,4 +34,12 @@ comes_to "status names the node under pressure" '^PROBLEM +nodes +DiskPressure o
 check_output "and the disk" '^PROBLEM +disk +/var/lib/kubelet has [0-3] MB free' status_lines
 resize /var/lib/kubelet 1000G
 check "with room again, it finds nothing wrong" eventually 30 on one skiff status
+
+on one sh -ec 'truncate -s 20 /etc/kubernetes/skiff-state.json; echo keep | install -D /dev/stdin /var/lib/skiff/volumes/data/file'
+check_fails "with a damaged state file, reset still asks first" 'add --yes' on one skiff reset
+check_output "and then says that it assumes the default settings" 'default settings are assumed' on one skiff reset --yes
+check "the state file, the CA's key and the store are deleted" on one sh -ec \
+    'for path in /etc/kubernetes/skiff-state.json /etc/kubernetes/pki/ca.key /var/lib/etcd-lite/data/member; do test ! -e $path; done'
+check_empty "no service of Skiff runs" on one systemctl list-units --no-legend --state=active 'skiff-*.service'
+check "volumes and the user's files are kept" on one ls /var/lib/skiff/volumes/data/file /images/films
 finish
