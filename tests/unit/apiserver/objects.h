@@ -1,5 +1,6 @@
 /* A storage with objects, for tests that do not restart the store. They share one etcd. */
 #pragma once
+#include "apiserver/object/resource.h"
 #include "apiserver/storage/storage.h"
 #include "tests/unit/apiserver/etcd.h"
 #include "tests/unit/apiserver/kinds.h"
