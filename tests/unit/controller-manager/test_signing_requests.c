@@ -2,6 +2,7 @@
  * cleaner deletes. */
 #include <gnutls/x509.h>
 #include "common/api/renewal_token.h"
+#include "common/tls/x509.h"
 #include "controller-manager/certificates/signer.h"
 #include "tests/unit/controller-manager/scenario.h"
 #include "tests/unit/suite.h"
@@ -119,6 +120,34 @@ START_TEST(the_cleaner_keeps_settled_requests_for_an_hour_and_others_for_a_day)
 }
 END_TEST
 
+/* It was approved just now, so only its certificate can make it old. */
+static void add_issued(struct cluster *c, const char *name, int64_t seconds_left)
+{
+    char approved[TIME_TEXT_MAX];
+    int64_t now = time_now_seconds();
+    cleanup_x509_key char *key = x509_new_key(NULL);
+    cleanup_free char *pem = x509_issue(&(struct x509_subject){.common_name = name}, key, NULL, key,
+                                        now + seconds_left, NULL);
+    ck_assert_ptr_nonnull(pem);
+    cleanup_buf struct buf encoded = {0};
+    buf_add_base64(&encoded, pem, strlen(pem));
+    add(c, REQUESTS, name,
+        "{'kind':'CertificateSigningRequest','status':{'certificate':'%s','conditions':[{"
+        "'type':'Approved','status':'True','lastUpdateTime':'%s'}]}}",
+        encoded.data, time_format(now, approved));
+}
+
+START_TEST(the_cleaner_deletes_a_request_once_its_certificate_has_expired)
+{
+    struct cluster *c = cluster_new();
+    add_issued(c, "expired", -60);
+    add_issued(c, "valid", 600);
+    cluster_start(c, "certificatesigningrequest-cleaner-controller", NULL);
+    ASSERT_SETTLES(c, {REQUESTS, "expired", GONE}, {REQUESTS, "valid", KEPT});
+    cluster_free(c);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("signing requests");
@@ -126,6 +155,7 @@ int main(void)
     tcase_set_timeout(t, 120);
     tcase_add_loop_test(t, only_the_nodes_own_request_is_approved, 0, ARRAY_LEN(cases));
     tcase_add_test(t, the_cleaner_keeps_settled_requests_for_an_hour_and_others_for_a_day);
+    tcase_add_test(t, the_cleaner_deletes_a_request_once_its_certificate_has_expired);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
