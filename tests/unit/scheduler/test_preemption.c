@@ -1,6 +1,8 @@
 /* Which pods preemption deletes, and when it deletes none. Each node has 4 CPUs. */
+#include "scheduler/selector_index.h"
 #include "tests/unit/scheduler/cluster.h"
 #include "tests/unit/suite.h"
+#include "tests/unit/tables.h"
 
 #define CPU(n)      "\"containers\":[{\"resources\":{\"requests\":{\"cpu\":\"" #n "\"}}}]"
 #define APP(name)   "\"labels\":{\"app\":\"" name "\"}"
@@ -41,7 +43,7 @@ static void run(const char *node, const char *name, int priority, const char *me
         mem_printf("{\"metadata\":{\"name\":\"%s\",\"namespace\":\"default\",\"uid\":\"%s\"%s%s},"
                    "\"spec\":{\"nodeName\":\"%s\",\"priority\":%d,%s},\"status\":{%s}}",
                    name, name, *meta ? "," : "", meta, node, priority, spec, status);
-    cleanup_pod struct pod_info *pod = parse_pod(text);
+    cleanup_pod struct pod_info *pod = pod_info_parse(text, strlen(text), POD_TEXT_ALL);
     cache_set_pod(&cluster.cache, pod);
 }
 
@@ -49,10 +51,15 @@ static void run(const char *node, const char *name, int priority, const char *me
  * node. The pod keeps its nomination. The caller frees the result. */
 static char *preempt_for(const char *spec)
 {
-    cleanup_free char *all = mem_printf("\"priority\":%d,%s", INCOMING, spec);
-    cleanup_pod struct pod_info *pod = make_pod("incoming", APP("web"), all);
+    cleanup_free char *json =
+        mem_printf("{\"metadata\":{\"name\":\"incoming\",\"namespace\":\"default\","
+                   "\"uid\":\"incoming\",%s},\"spec\":{\"priority\":%d,%s}}",
+                   APP("web"), INCOMING, spec);
+    cleanup_pod struct pod_info *pod = pod_info_parse(json, strlen(json), POD_TEXT_ALL);
     struct outcome outcome;
+    cache_lock(&cluster.cache);
     decide(&cluster, pod, &outcome);
+    cache_unlock(&cluster.cache);
     ck_assert_ptr_null(outcome.node);
     cleanup_buf struct buf text = {0};
     if (outcome.nominated)
@@ -169,10 +176,110 @@ START_TEST(just_enough_pods_go_to_keep_the_skew)
 }
 END_TEST
 
+/* The pods of the lowest priority are those that a budget selects. */
+static const struct {
+    const char *status, *victims;
+} budgets[] = {
+    {"'disruptionsAllowed':2", "n1: a b"},
+    {"'disruptionsAllowed':1", "n2: c"},
+    {"'disruptionsAllowed':1,'disruptedPods':{'a':'2020-01-01T00:00:00Z'}", "n1: a b"},
+    {"'disruptionsAllowed':0", "n2: c"},
+};
+
+static void assert_victims_with_budget(const char *status, const char *wanted)
+{
+    struct fake_api *api = fake_api_new();
+    cleanup_free char *budget = with_double_quotes(
+        mem_printf("{'metadata':{'name':'db','namespace':'default'},"
+                   "'spec':{'selector':{'matchLabels':{'app':'db'}}},'status':{%s}}",
+                   status));
+    fake_add(api, "policy/v1/poddisruptionbudgets", budget);
+    struct kube_client *client = fake_client(api);
+    const struct owners owners = {
+        .budgets = informer_new(&(struct informer_options){
+            .client = client, .api_version = "policy/v1", .resource = "poddisruptionbudgets"})};
+    selector_index_add_to_budgets(owners.budgets);
+    informer_start(owners.budgets);
+    ck_assert(informer_wait_synced(owners.budgets));
+    cluster.algorithm.owners = &owners;
+    ASSERT_VICTIMS(CPU(4), wanted);
+    cluster.algorithm.owners = NULL;
+    informer_free(owners.budgets);
+    kube_client_free(client);
+    fake_api_free(api);
+}
+
+START_TEST(a_node_without_violations_of_a_budget_wins)
+{
+    run("n1", "a", 2, APP("db"), CPU(2), "");
+    run("n1", "b", 1, APP("db"), CPU(2), "");
+    run("n2", "c", 50, "", CPU(4), "");
+    assert_victims_with_budget(budgets[_i].status, budgets[_i].victims);
+}
+END_TEST
+
+START_TEST(the_node_with_fewer_violations_wins)
+{
+    run(WORSE, "a", 2, APP("db"), CPU(2), "");
+    run(WORSE, "b", 1, APP("db"), CPU(2), "");
+    run(BETTER, "c", 50, APP("db"), CPU(4), "");
+    assert_victims_with_budget("'disruptionsAllowed':0", _i ? "n2: c" : "n1: c");
+}
+END_TEST
+
+#define VICTIMS(node, uid) "'" node "':{'Pods':[{'UID':'" uid "'}]}"
+
+/* Without the extender, "a" on n1 would be the victim. */
+static const struct {
+    const char *answer;
+    bool is_ignorable;
+    const char *victims;
+} reviews[] = {
+    {VICTIMS("n2", "b"), false, "n2: b"},
+    {"", false, ""},
+    {VICTIMS("n1", "b"), false, ""},
+    {VICTIMS("n1", "absent"), false, ""},
+    {VICTIMS("absent", "a"), false, ""},
+    {"'n1':{'Pods':[{}]}", false, ""},
+    {VICTIMS("n2", "b") "," VICTIMS("n1", "b"), false, ""},
+    {VICTIMS("n2", "b") "," VICTIMS("n1", "b"), true, "n1: a"},
+};
+
+static void review_victims(struct httpd_request *request, void *answer)
+{
+    fake_reply(request, 200, answer);
+}
+
+START_TEST(an_extender_can_name_only_victims_that_are_on_the_node)
+{
+    cleanup_json cJSON *answer = quoted_json("{'NodeNameToMetaVictims':{%s}}", reviews[_i].answer);
+    struct httpd *server = httpd_start(&(struct httpd_options){.address = "127.0.0.1:0",
+                                                               .threads = 1,
+                                                               .max_body = 1 << 20,
+                                                               .handler = review_victims,
+                                                               .userdata = answer},
+                                       NULL);
+    ck_assert_ptr_nonnull(server);
+    cleanup_free char *yaml =
+        mem_printf("extenders: [{urlPrefix: 'http://127.0.0.1:%d', preemptVerb: preempt, "
+                   "httpTimeout: 1m, ignorable: %s}]",
+                   httpd_port(server), reviews[_i].is_ignorable ? "true" : "false");
+    cluster_configure(&cluster, yaml);
+    ck_assert(config_connect_extenders(cluster.config, NULL));
+    cluster.algorithm.extenders = cluster.config->extenders;
+    cluster.algorithm.extender_count = 1;
+    run("n1", "a", 1, "", CPU(4), "");
+    run("n2", "b", 2, "", CPU(4), "");
+    ASSERT_VICTIMS(CPU(4), reviews[_i].victims);
+    httpd_stop(server);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("preemption");
     TCase *t = tcase_create("all");
+    tcase_set_timeout(t, 60);
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_loop_test(t, the_smaller_sum_of_priorities_wins, 0, ARRAY_LEN(nodes));
     tcase_add_loop_test(t, a_victim_of_negative_priority_still_counts, 0, ARRAY_LEN(nodes));
@@ -183,6 +290,10 @@ int main(void)
     tcase_add_test(t, only_the_pod_whose_anti_affinity_repels_goes);
     tcase_add_test(t, a_pod_that_affinity_needs_does_not_go);
     tcase_add_test(t, just_enough_pods_go_to_keep_the_skew);
+    tcase_add_loop_test(t, a_node_without_violations_of_a_budget_wins, 0, ARRAY_LEN(budgets));
+    tcase_add_loop_test(t, the_node_with_fewer_violations_wins, 0, ARRAY_LEN(nodes));
+    tcase_add_loop_test(t, an_extender_can_name_only_victims_that_are_on_the_node, 0,
+                        ARRAY_LEN(reviews));
     suite_add_tcase(s, t);
     return suite_run(s);
 }
