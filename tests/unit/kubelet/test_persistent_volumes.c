@@ -183,6 +183,35 @@ START_TEST(a_pod_gets_only_the_volume_that_is_bound_to_its_claim)
 }
 END_TEST
 
+/* The code 0 means that no answer came. */
+static const struct {
+    const char *claim, *volume;
+    int code;
+    const char *refusal;
+} outages[] = {
+    {NULL, NULL, 0, NULL},
+    {NULL, NULL, 503, NULL},
+    {"{}", NULL, 500, NULL},
+    {NULL, "{}", 404, "failed to fetch PVC"},
+    {NULL, "{}", 403, "failed to fetch PVC"},
+    {"{}", NULL, 404, "failed to fetch PV pvc-1"},
+};
+
+START_TEST(a_pod_restarts_with_its_saved_claim_only_while_the_api_is_down)
+{
+    if (!isolate())
+        return;
+    assert_setup("{}", STARTING, NULL);
+    claim = outages[_i].claim;
+    volume = outages[_i].volume;
+    failure_code = outages[_i].code;
+    assert_setup("{}", STARTING, outages[_i].refusal);
+    if (!outages[_i].refusal)
+        assert_container_gets("{}", MOUNT_POINT " rw");
+    assert_setup(SECOND_POD, STARTING, "failed to fetch PV");
+}
+END_TEST
+
 START_TEST(a_local_path_volume_is_created_once_and_outlives_its_pods)
 {
     if (!isolate())
@@ -482,6 +511,8 @@ int main(void)
     TCase *t = tcase_create("persistent volumes");
     tcase_add_loop_test(t, a_pod_gets_only_the_volume_that_is_bound_to_its_claim, 0,
                         ARRAY_LEN(setups));
+    tcase_add_loop_test(t, a_pod_restarts_with_its_saved_claim_only_while_the_api_is_down, 0,
+                        ARRAY_LEN(outages));
     tcase_add_test(t, a_local_path_volume_is_created_once_and_outlives_its_pods);
     tcase_add_test(t, a_second_pod_neither_changes_the_group_nor_shares_an_exclusive_volume);
     tcase_add_test(t, a_block_volume_is_linked_and_passed_as_a_device);
