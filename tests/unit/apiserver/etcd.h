@@ -28,9 +28,10 @@ static inline void choose_free_url(char url[64])
 static inline void start_etcd(void)
 {
     etcd_pid = fork();
-    ck_assert_int_ge(etcd_pid, 0);
-    if (etcd_pid)
+    if (etcd_pid) { /* an assertion in the child would write to the file that Check is reading */
+        ck_assert_int_gt(etcd_pid, 0);
         return;
+    }
     int null = open("/dev/null", O_RDWR);
     dup2(null, 1);
     dup2(null, 2);

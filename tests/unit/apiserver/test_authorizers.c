@@ -231,7 +231,7 @@ START_TEST(a_review_reports_the_decision_for_the_right_user)
         {"SelfSubjectAccessReview", "{'user':'jane'," PODS_IN("x") "}", SILENT, SILENT, NULL},
         {"LocalSubjectAccessReview", "{'user':'bob'," PODS_IN("x") "}", ALLOWED, ALLOWED, NULL},
         {"LocalSubjectAccessReview", "{'user':'bob'," PODS_IN("y") "}", ALLOWED, NULL,
-         "must match namespace"},
+         "must match metadata.namespace"},
         {"SubjectAccessReview", "{" PATH "}", ALLOWED, NULL, "at least one of user or group"},
         {"SubjectAccessReview", "{'user':'bob'}", ALLOWED, NULL, "exactly one of"},
         {"SubjectAccessReview", "{'user':'bob'," PATH "," PODS_IN("x") "}", ALLOWED, NULL,
