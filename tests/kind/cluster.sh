@@ -21,7 +21,11 @@ run_pod() { eventually 10 kubectl get serviceaccount default && kubectl apply -f
 start_client() { run_pod client "{containers: [{name: client, image: '$BUSYBOX', command: [sleep, 1h]}]}" && await --for=condition=Ready pod/client; }
 start_web_and_client() { serve_hostname web "$BUSYBOX" && start_client; }
 in_client() { kubectl exec client -- timeout 10 "$@"; }
-resolves() { prints "^Address: $2\$" in_client nslookup "$1"; } # name, address
+resolves() { # name, address
+    local type=a
+    [[ $2 != *:* ]] || type=aaaa
+    prints "^Address: $2\$" in_client nslookup -type=$type "$1"
+}
 
 # Its server answers 192.0.2.77 for every name.
 make_name_server_image() { make_image name-server dnsmasq 'exec dnsmasq --no-daemon --no-resolv --address=/#/192.0.2.77' >/dev/null; }
