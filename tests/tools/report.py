@@ -23,10 +23,14 @@ class Check:
     details: list[str] = field(default_factory=list)
 
 
-def read_checks(log: Path) -> list[Check]:
+def read_log(log: Path) -> str:
+    return NOT_IN_XML.sub("?", log.read_text(errors="replace"))
+
+
+def parse_checks(text: str) -> list[Check]:
     checks: list[Check] = []
     failure = None
-    for line in NOT_IN_XML.sub("?", log.read_text(errors="replace")).split("\n"):
+    for line in text.split("\n"):
         if found := CHECK.fullmatch(line):
             checks.append(Check(found["name"], bool(found["ok"])))
             failure = None if found["ok"] else checks[-1]
@@ -37,16 +41,17 @@ def read_checks(log: Path) -> list[Check]:
     return checks
 
 
-def failures_of(log: Path) -> list[Check]:
+def failures_of(text: str) -> list[Check]:
     """For a suite that has failed. If it names no check, the end of its log has to explain."""
-    failures = [check for check in read_checks(log) if not check.passed]
-    end = NOT_IN_XML.sub("?", log.read_text(errors="replace")).splitlines()[-40:]
+    failures = [check for check in parse_checks(text) if not check.passed]
+    end = text.splitlines()[-40:]
     return failures or [Check("the end of its log:", False, [f"        | {line}" for line in end])]
 
 
 def add_suite(root: ElementTree.Element, log: Path, has_failed: bool, seconds: str) -> None:
-    failures = failures_of(log) if has_failed else []
-    checks = [check for check in read_checks(log) if check.passed] + failures or [Check("all checks", True)]
+    text = read_log(log)
+    failures = failures_of(text) if has_failed else []
+    checks = [check for check in parse_checks(text) if check.passed] + failures or [Check("all checks", True)]
     suite = ElementTree.SubElement(root, "testsuite", name=log.stem, tests=str(len(checks)), failures=str(len(failures)), time=seconds)
     for check in checks:
         case = ElementTree.SubElement(suite, "testcase", classname=log.stem, name=check.name)
@@ -72,7 +77,7 @@ def main(arguments: list[str]) -> int:
     if arguments[0] == "junit":
         print_junit(Path(arguments[1]))
     else:
-        for check in failures_of(Path(arguments[1])):
+        for check in failures_of(read_log(Path(arguments[1]))):
             print(f"  FAIL  {check.name}", *check.details, sep="\n")
     return 0
 
