@@ -32,7 +32,7 @@ admission_step always_pull_images_mutate, deny_external_ips_validate;
 /* Pods, what makes pods (warnings only), and the labels of namespaces. */
 admission_step pod_security_validate;
 /* A pod's number; that there is one default class at most. */
-admission_step priority_mutate, priority_validate;
+admission_step priority_mutate, priority_keep_mutate, priority_validate;
 admission_step event_rate_limit_validate;
 admission_step default_storage_class_mutate, default_ingress_class_mutate, runtime_class_mutate;
 /* Volumes and claims are not gone before nobody uses them. */

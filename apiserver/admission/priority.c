@@ -81,6 +81,17 @@ static bool consider_priority_class(void *ctx, const cJSON *class)
     return !f->name;
 }
 
+/* The class may have changed or gone since the pod was created. */
+bool priority_keep_mutate(struct admission_request *a, struct error **err)
+{
+    (void)err;
+    static const char *const paths[] = {"spec.priority", "spec.preemptionPolicy"};
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+        if (!json_path(a->object, paths[i]) && json_path(a->old, paths[i]))
+            json_set(a->object, paths[i], json_dup(json_path(a->old, paths[i])));
+    return true;
+}
+
 bool priority_mutate(struct admission_request *a, struct error **err)
 {
     cJSON *pod = a->object;
