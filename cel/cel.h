@@ -16,6 +16,7 @@ enum cel_feature {
     CEL_BIND = 2, /* cel.bind() */
     CEL_JSONPATCH = 4, /* jsonpatch.escapeKey() */
     CEL_NO_MACROS = 8, /* all() and the like are functions as others, which do not exist */
+    CEL_NO_LIST_EXTENSIONS = 16, /* sort(), slice() and others do not exist */
 };
 struct cel_variable {
     const char *name; /* may have dots */

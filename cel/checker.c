@@ -167,7 +167,7 @@ static void resolve_overload(struct checker *c, struct cel_node *n, const struct
         const struct cel_overload *o = &f->overloads[i];
         const struct cel_type *letters[3], *args[CEL_ARGS_MAX];
         if (o->member != n->member || o->count != n->count ||
-            !cel_has_features(o, c->env->features))
+            !cel_is_available(o->features, c->env->features))
             continue;
         for (int l = 0; l < o->letters; l++)
             letters[l] = unify_new_variable(&c->types);

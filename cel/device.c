@@ -23,11 +23,16 @@ static const struct cel_schema capacity_domains = {
 CEL_STRUCT(dra_device, "kubernetes.DRADevice", CEL_FIELD("allowMultipleAllocations", flag),
            CEL_FIELD("attributes", attribute_domains), CEL_FIELD("capacity", capacity_domains),
            CEL_FIELD("driver", driver_name));
+CEL_STRUCT(unshared_device, "kubernetes.DRADevice", CEL_FIELD("attributes", attribute_domains),
+           CEL_FIELD("capacity", capacity_domains), CEL_FIELD("driver", driver_name));
 
-struct cel_program *cel_device_selector(const char *expression, struct error **err)
+struct cel_program *cel_device_selector(const char *expression, struct cel_device_limits limits,
+                                        struct error **err)
 {
-    const struct cel_variable variable = {"device", &dra_device_type};
-    const struct cel_env env = {.features = CEL_BIND, .variables = &variable, .variable_count = 1};
+    const struct cel_variable variable = {
+        "device", limits.lacks_multiple_allocations ? &unshared_device_type : &dra_device_type};
+    const struct cel_env env = {
+        .features = CEL_BIND | limits.features, .variables = &variable, .variable_count = 1};
     struct cel_program *p = cel_compile(&env, expression, err);
     if (!p) {
         error_wrap(err, "compilation failed");

@@ -4,8 +4,14 @@
 #pragma once
 #include "cel/cel.h"
 
+/* What a selector may not use. All zeros for one that is stored already. */
+struct cel_device_limits {
+    unsigned features; /* enum cel_feature */
+    bool lacks_multiple_allocations;
+};
 /* NULL with what is wrong, in Kubernetes' words. */
-struct cel_program *cel_device_selector(const char *expression, struct error **err);
+struct cel_program *cel_device_selector(const char *expression, struct cel_device_limits limits,
+                                        struct error **err);
 /* device: one of a ResourceSlice of that driver. False with an error when it cannot be told. */
 bool cel_device_matches(const struct cel_program *selector, const char *driver, const cJSON *device,
                         struct error **err);

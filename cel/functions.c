@@ -173,7 +173,7 @@ const struct cel_function *cel_find_function(const char *name, unsigned features
     const struct cel_function *f =
         array_search(name, functions, function_count, sizeof *functions, compare_function);
     for (uint32_t i = 0; f && i < f->count; i++)
-        if (cel_has_features(&f->overloads[i], features))
+        if (cel_is_available(f->overloads[i].features, features))
             return f;
     return NULL;
 }

@@ -72,9 +72,12 @@ struct cel_function {
 };
 /* NULL when there is none for these features. */
 const struct cel_function *cel_find_function(const char *name, unsigned features);
-static inline bool cel_has_features(const struct cel_overload *o, unsigned features)
+/* The `features` of a function or macro that is there unless CEL_NO_LIST_EXTENSIONS is set. */
+enum { CEL_LIST_EXTENSION = 128 };
+static inline bool cel_is_available(unsigned needed, unsigned features)
 {
-    return !o->features || o->features & features;
+    return needed == CEL_LIST_EXTENSION ? !(features & CEL_NO_LIST_EXTENSIONS)
+                                        : !needed || needed & features;
 }
 /* Are these values what it takes? */
 bool cel_overload_fits(struct arena *a, const struct cel_overload *o, const struct cel_value *args,

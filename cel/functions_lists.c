@@ -262,16 +262,16 @@ static struct cel_value sets_intersect(struct cel_run *run, const struct cel_val
 }
 
 /* Of each type that has an order. */
-#define ORDERED(before, behind, result_before, result_behind, call, cost)                          \
-    {before "int" behind result_before "int" result_behind, call, cost, 0},                        \
-        {before "uint" behind result_before "uint" result_behind, call, cost, 0},                  \
-        {before "double" behind result_before "double" result_behind, call, cost, 0},              \
-        {before "bool" behind result_before "bool" result_behind, call, cost, 0},                  \
-        {before "duration" behind result_before "duration" result_behind, call, cost, 0},          \
-        {before "timestamp" behind result_before "timestamp" result_behind, call, cost, 0},        \
-        {before "string" behind result_before "string" result_behind, call, cost, 0},              \
+#define ORDERED(before, behind, result_before, result_behind, call, cost, features)                \
+    {before "int" behind result_before "int" result_behind, call, cost, features},                 \
+        {before "uint" behind result_before "uint" result_behind, call, cost, features},           \
+        {before "double" behind result_before "double" result_behind, call, cost, features},       \
+        {before "bool" behind result_before "bool" result_behind, call, cost, features},           \
+        {before "duration" behind result_before "duration" result_behind, call, cost, features},   \
+        {before "timestamp" behind result_before "timestamp" result_behind, call, cost, features}, \
+        {before "string" behind result_before "string" result_behind, call, cost, features},       \
     {                                                                                              \
-        before "bytes" behind result_before "bytes" result_behind, call, cost, 0                   \
+        before "bytes" behind result_before "bytes" result_behind, call, cost, features            \
     }
 #define TEST_OF(type)                                                                              \
     {                                                                                              \
@@ -295,14 +295,14 @@ const struct cel_declaration cel_list_functions[] = {
     {"list(uint).sum(): uint", sum_uints, CEL_COSTS_SCAN, 0},
     {"list(double).sum(): double", sum_doubles, CEL_COSTS_SCAN, 0},
     {"list(duration).sum(): duration", sum_durations, CEL_COSTS_SCAN, 0},
-    ORDERED("list(", ").max(): ", "", "", greatest, CEL_COSTS_SCAN),
-    ORDERED("list(", ").min(): ", "", "", least, CEL_COSTS_SCAN),
+    ORDERED("list(", ").max(): ", "", "", greatest, CEL_COSTS_SCAN, 0),
+    ORDERED("list(", ").min(): ", "", "", least, CEL_COSTS_SCAN, 0),
     {"list(A).indexOf(A): int", index_of, CEL_COSTS_SCAN, 0},
     {"list(A).lastIndexOf(A): int", last_index_of, CEL_COSTS_SCAN, 0},
-    {"list(A).slice(int, int): list(A)", slice, CEL_COSTS_SLICE, 0},
-    {"list(list(A)).flatten(): list(A)", flatten, CEL_COSTS_FLATTEN, 0},
-    {"list(dyn).flatten(int): list(dyn)", flatten, CEL_COSTS_FLATTEN, 0},
-    ORDERED("list(", ").sort(): ", "list(", ")", sort_by, CEL_COSTS_DISTINCT),
+    {"list(A).slice(int, int): list(A)", slice, CEL_COSTS_SLICE, CEL_LIST_EXTENSION},
+    {"list(list(A)).flatten(): list(A)", flatten, CEL_COSTS_FLATTEN, CEL_LIST_EXTENSION},
+    {"list(dyn).flatten(int): list(dyn)", flatten, CEL_COSTS_FLATTEN, CEL_LIST_EXTENSION},
+    ORDERED("list(", ").sort(): ", "list(", ")", sort_by, CEL_COSTS_DISTINCT, CEL_LIST_EXTENSION),
     SORT_BY("int"),
     SORT_BY("uint"),
     SORT_BY("double"),
@@ -311,9 +311,9 @@ const struct cel_declaration cel_list_functions[] = {
     SORT_BY("timestamp"),
     SORT_BY("string"),
     SORT_BY("bytes"),
-    {"lists.range(int): list(int)", range, CEL_COSTS_RANGE, 0},
-    {"list(A).reverse(): list(A)", reverse, CEL_COSTS_REVERSE, 0},
-    {"list(A).distinct(): list(A)", distinct, CEL_COSTS_DISTINCT, 0},
+    {"lists.range(int): list(int)", range, CEL_COSTS_RANGE, CEL_LIST_EXTENSION},
+    {"list(A).reverse(): list(A)", reverse, CEL_COSTS_REVERSE, CEL_LIST_EXTENSION},
+    {"list(A).distinct(): list(A)", distinct, CEL_COSTS_DISTINCT, CEL_LIST_EXTENSION},
     {"sets.contains(list(A), list(A)): bool", sets_contain, CEL_COSTS_SETS, 0},
     {"sets.equivalent(list(A), list(A)): bool", sets_are_equivalent, CEL_COSTS_EQUIVALENT, 0},
     {"sets.intersects(list(A), list(A)): bool", sets_intersect, CEL_COSTS_SETS, 0},

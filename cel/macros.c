@@ -4,6 +4,7 @@
  * are. */
 #include <stdio.h>
 #include <string.h>
+#include "cel/functions.h"
 #include "cel/parser.h"
 
 struct expansion {
@@ -394,7 +395,7 @@ static const struct {
     {"transformMapEntry", 1, 3, 4, 0, expand_transform_map_entry},
     {"optMap", 1, 2, 2, 0, expand_opt_map},
     {"optFlatMap", 1, 2, 2, 0, expand_opt_flat_map},
-    {"sortBy", 1, 2, 2, 0, expand_sort_by},
+    {"sortBy", 1, 2, 2, CEL_LIST_EXTENSION, expand_sort_by},
     {"bind", 1, 3, 3, CEL_SPEC | CEL_BIND, expand_bind},
     {"block", 1, 2, 2, CEL_SPEC, expand_block},
     {"index", 1, 1, 1, CEL_SPEC, expand_slot},
@@ -411,7 +412,7 @@ struct cel_node *cel_expand_macro(struct parser *p, struct cel_node *call)
     for (size_t i = 0; i < sizeof macros / sizeof *macros && !(p->features & CEL_NO_MACROS); i++)
         if (!strcmp(macros[i].name, call->name) && macros[i].member == call->member &&
             x.count >= macros[i].least && x.count <= macros[i].most &&
-            (!macros[i].features || p->features & macros[i].features)) {
+            cel_is_available(macros[i].features, p->features)) {
             made = macros[i].expand(&x);
             break;
         }

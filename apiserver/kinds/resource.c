@@ -12,6 +12,7 @@
 #include "common/api/devices.h"
 #include "common/api/quantity.h"
 #include "common/api/quota.h"
+#include "apiserver/validation/expressions.h"
 #include "common/base/timefmt.h"
 #include "common/program/features.h"
 
@@ -25,7 +26,9 @@ void check_device_selector(const cJSON *expression, const struct field_path *p,
         field_errors_full(e))
         return;
     cleanup_error struct error *why = NULL;
-    struct cel_program *program = cel_device_selector(expression->valuestring, &why);
+    const struct cel_device_limits limits = {new_expression_features(),
+                                             !feature_enabled(FEATURE_DRAConsumableCapacity)};
+    struct cel_program *program = cel_device_selector(expression->valuestring, limits, &why);
     if (!program)
         field_invalid(e, p, expression, "%s", error_message(why));
     else if (cel_estimate(program, NULL).max > CEL_COST_PER_CALL)

@@ -39,7 +39,7 @@ static struct cel_program *compile(const char *expression, const struct cel_env 
 }
 
 void rule_compile(struct rule *r, const cJSON *json, const struct cel_schema *declared,
-                  struct arena *a)
+                  unsigned features, struct arena *a)
 {
     const char *message = json_map_str(json, "messageExpression");
     *r = (struct rule){.json = json,
@@ -51,7 +51,8 @@ void rule_compile(struct rule *r, const cJSON *json, const struct cel_schema *de
     const struct cel_variable variables[VARIABLES] = {
         {"self", declared->type},
         {"oldSelf", r->optional_old ? cel_optional_of(a, declared->type) : declared->type}};
-    const struct cel_env env = {.variables = variables, .variable_count = VARIABLES};
+    const struct cel_env env = {
+        .features = features, .variables = variables, .variable_count = VARIABLES};
     r->program = compile(r->text, &env, false, &r->why);
     if (!r->program)
         return;
@@ -122,7 +123,7 @@ static struct node *build_rule_tree(struct arena *a, const cJSON *schema,
     cJSON_ArrayForEach (r, list) {
         n->field_paths[n->count] = NULL;
         rule_field_path(schema, json_str_or(r, "fieldPath", ""), &n->field_paths[n->count]);
-        rule_compile(&n->rules[n->count++], r, declared, a);
+        rule_compile(&n->rules[n->count++], r, declared, 0, a);
     }
     if (cJSON_IsObject(items) && structural_has_rules(items))
         n->items = build_rule_tree(a, items, each);

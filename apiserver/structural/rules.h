@@ -34,9 +34,9 @@ struct rule {
     bool uses_old, optional_old;
 };
 /* declared: what `self` is, or NULL when expressions can't see it. The arena lives as long as the
- * rule. */
+ * rule. features: enum cel_feature. */
 void rule_compile(struct rule *r, const cJSON *json, const struct cel_schema *declared,
-                  struct arena *a);
+                  unsigned features, struct arena *a);
 void rule_clear(struct rule *r);
 /* ".spec['a.b']" within a schema, as errors have it: "spec[a.b]". False when there is no such
  * field. The caller's. */

@@ -7,6 +7,7 @@
 #include "apiserver/structural/declared.h"
 #include "apiserver/structural/rules.h"
 #include "apiserver/structural/structural.h"
+#include "apiserver/validation/expressions.h"
 #include "apiserver/validation/common.h"
 #include "cel/cel.h"
 #include "cel/cost.h"
@@ -241,7 +242,7 @@ static void check_own(struct check *c, const cJSON *schema, const struct scope *
         if (field_errors_full(c->errors))
             return;
         struct rule r;
-        rule_compile(&r, json, s->declared, &c->arena);
+        rule_compile(&r, json, s->declared, new_expression_features(), &c->arena);
         check_expressions(c, json, &r, s, PATH_INDEX(&list, i++));
         size_t steps = cel_compile_steps(r.program, r.text);
         if (r.message_program || r.message_why)

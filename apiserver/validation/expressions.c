@@ -8,6 +8,7 @@
 #include "apiserver/schema/field_errors.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/program/features.h"
 
 /* --- types --- */
 
@@ -92,6 +93,11 @@ const char *expression_member(enum expression_use use)
     return uses[use].member;
 }
 
+unsigned new_expression_features(void)
+{
+    return version_reached(35) ? 0 : CEL_NO_LIST_EXTENSIONS;
+}
+
 struct cel_program *expression_program(const struct expression_scope *scope,
                                        enum expression_use use, const char *text,
                                        struct error **err)
@@ -112,9 +118,10 @@ struct cel_program *expression_program(const struct expression_scope *scope,
         inputs[INPUT_AUTHORIZER] = inputs[INPUT_REQUEST_RESOURCE] = hidden;
     if (scope->variable_types && use != EXPRESSION_CONDITION)
         inputs[INPUT_VARIABLES] = (struct cel_variable){"variables", scope->variable_types->type};
-    struct cel_env env = {.variables = inputs, .variable_count = INPUT_COUNT};
+    struct cel_env env = {
+        .features = scope->features, .variables = inputs, .variable_count = INPUT_COUNT};
     if (use == EXPRESSION_APPLY || use == EXPRESSION_JSON_PATCH) {
-        env.features = CEL_JSONPATCH;
+        env.features |= CEL_JSONPATCH;
         env.find_type = find_patch_type;
     }
     return cel_compile(&env, text, err);

@@ -48,8 +48,12 @@ struct expression_scope {
     struct expressions variables;
     struct cel_schema *variable_types; /* of the struct `variables`; NULL: there is none */
     struct arena arena;
-    size_t steps; /* that compiling the variables took: field_errors_charge() */
+    size_t steps;      /* that compiling the variables took: field_errors_charge() */
+    unsigned features; /* enum cel_feature */
 };
+/* The enum cel_feature for an expression that is being written, anywhere in the API. Kubernetes
+ * accepts a library one version after adding it, so that a cluster can be rolled back. */
+unsigned new_expression_features(void);
 /* Declares `params` (as dyn, unless it has a type already) and compiles the variables of a policy's
  * spec, which is borrowed. */
 void expression_scope_declare(struct expression_scope *scope, const cJSON *spec);

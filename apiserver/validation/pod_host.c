@@ -2,7 +2,9 @@
  * what does not go with them or with a user namespace. */
 #include <string.h>
 #include "apiserver/validation/common.h"
+#include "common/base/text.h"
 #include "common/json/json.h"
+#include "common/program/features.h"
 
 #define NOT_FOR_WINDOWS         "cannot be set for a windows pod"
 #define NOT_WITH_USER_NAMESPACE "when `hostUsers` is false"
@@ -128,4 +130,8 @@ void check_pod_on_host(const cJSON *spec, const struct field_path *p, struct fie
                               "may not be specified when '%s' is true", host);
     }
     check_host_processes(spec, p, e);
+    if (!feature_enabled(FEATURE_SELinuxMount) &&
+        same_text(json_str_or(spec, "securityContext.seLinuxChangePolicy", ""), "MountOption"))
+        field_not_supported(e, PATH_CHILD(context, "seLinuxChangePolicy"), "MountOption",
+                            "Recursive");
 }

@@ -15,7 +15,8 @@ static bool compile_selectors(struct device_request *r, const cJSON *selectors, 
 {
     const cJSON *s;
     cJSON_ArrayForEach (s, selectors) {
-        struct cel_program *p = cel_device_selector(json_str_or(s, "cel.expression", ""), err);
+        struct cel_program *p = cel_device_selector(json_str_or(s, "cel.expression", ""),
+                                                    (struct cel_device_limits){0}, err);
         if (!p) {
             error_wrap(err, "request %s: CEL compile error", r->name);
             return false;

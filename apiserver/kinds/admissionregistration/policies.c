@@ -67,7 +67,8 @@ static void check_condition(const struct expression_scope *scope, const cJSON *c
 void check_match_condition(const cJSON *condition, const struct field_path *p,
                            struct field_errors *e)
 {
-    check_condition(&(struct expression_scope){0}, condition, p, e);
+    check_condition(&(struct expression_scope){.features = new_expression_features()}, condition, p,
+                    e);
 }
 
 static bool is_identifier(const char *name)
@@ -141,7 +142,8 @@ static void check_audit_annotation(const struct expression_scope *scope, const c
 void check_validating_policy(const cJSON *spec, const struct field_path *p, struct field_errors *e)
 {
     static const char why[] = "validations or auditAnnotations must contain at least one item";
-    cleanup_expression_scope struct expression_scope scope = {0};
+    cleanup_expression_scope struct expression_scope scope = {.features =
+                                                                  new_expression_features()};
     check_policy(&scope, spec, p, e);
     check_each(&scope, spec, "validations", check_validation, p, e);
     check_each(&scope, spec, "auditAnnotations", check_audit_annotation, p, e);
@@ -206,7 +208,8 @@ static void check_mutated_operations(const cJSON *match, const struct field_path
 
 void check_mutating_policy(const cJSON *spec, const struct field_path *p, struct field_errors *e)
 {
-    cleanup_expression_scope struct expression_scope scope = {0};
+    cleanup_expression_scope struct expression_scope scope = {.features =
+                                                                  new_expression_features()};
     check_mutated_operations(json_get(spec, "matchConstraints"), PATH_CHILD(p, "matchConstraints"),
                              e);
     check_policy(&scope, spec, p, e);

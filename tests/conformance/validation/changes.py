@@ -1,8 +1,12 @@
 """The changes of a manifest: each value it has is made wrong in several ways, and each field of its schema that it lacks is added."""
 import collections, json, re
+import schema_files
 
 TEXTS = ["", "other", "a.b", "Upper", "/a/../b c", "x" * 64, "x" * 300, " a"]
 FIXED = {("apiVersion",), ("kind",), ("metadata",)}
+# A value that a later version has added is found only by trying it.
+LISTED = {(f"{t.package}.{t.name}", f.name): [v.partition("@")[0] for key in ("enum", "values", "published") for v in f.attributes.get(key, "").split(",") if v]
+          for t in schema_files.read_types().values() for f in t.fields if f.type == "string"}
 SET_BY_SERVER = {"uid", "resourceVersion", "selfLink", "managedFields", "creationTimestamp", "deletionTimestamp", "namespace"}
 
 
@@ -102,6 +106,7 @@ class Changes:
                 continue
             seen.add(shape)
             for key, field in schema.get("properties", {}).items():
+                yield from ((path + (key,), v) for v in LISTED.get((name, key), []) if v != value.get(key))
                 if key in value or (path == ("metadata",) and key in SET_BY_SERVER) or (name.endswith(".Volume") and key != "emptyDir"):
                     continue
                 examples = [v for v in self.examples[name, key] if len(json.dumps(v)) < 400][:2]

@@ -69,7 +69,13 @@ check_output "but do not hide a loopback address" 'loopback range' service s 'ex
 check_output "1.35: a Service's name begins with a letter" DNS-1035 service 2nd
 check_output "1.35: there is no RestartAllContainers" 'restartPolicyRules.0..action: Unsupported value' try $CORE/pods "{metadata: {name: p}, spec: $NEW_SPEC}"
 
+SORTING="{metadata: {name: sorts}, spec: {matchConstraints: {resourceRules: [{apiGroups: [x], apiVersions: [v1], operations: [CREATE], resources: [y]}]},
+    validations: [expression: '[2, 1].sort() == [1, 2]']}}"
+check_output "1.35: CEL has the list extensions" ' 201' send POST $POLICIES/v1/validatingadmissionpolicies "--- $SORTING"
+
 restart --emulated-version=1.34
+check_output "1.34: a new expression cannot use them" "undeclared reference to 'sort'" try $POLICIES/v1/validatingadmissionpolicies "${SORTING/sorts/new}"
+check "1.34: a stored policy that uses them can be changed" k patch validatingadmissionpolicy sorts -p '{"spec": {"failurePolicy": "Ignore"}}'
 check_output "1.34: kubectl sees the version" 'Server Version: v1.34.0' k version
 answer=$(try $CORE/pods "{metadata: {name: p}, spec: $NEW_SPEC}")
 check_output "1.34: a pod with later features is accepted" '"kind":"Pod"' echo "$answer"
