@@ -92,6 +92,7 @@ static cJSON *bind_change(void *userdata, cJSON *current, const struct stored *s
             members_set(&map, item->string, json_dup(item));
     }
     condition_set(conditions_ensure(pod), "PodScheduled", "True", NULL, NULL);
+    json_remove(condition_of(pod, "PodScheduled"), "observedGeneration");
     return pod;
 }
 

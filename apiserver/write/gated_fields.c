@@ -129,6 +129,8 @@ bool gated_fields_drop(const struct write *w, cJSON *object, const cJSON *old, s
         pod_spec_drop_image_volumes(spec);
     if (needs_disabled(&pass, spec, FEATURE_ContainerRestartRules))
         pod_spec_drop_restart_policies(spec);
+    if (needs_disabled(&pass, spec, FEATURE_ContainerStopSignals))
+        pod_spec_drop_stop_signals(spec);
     bool restarts_all = needs_disabled(&pass, spec, FEATURE_RestartAllContainersOnContainerExits);
     run_pass(&pass, is_in_use);
     if (!restarts_all)

@@ -23,6 +23,8 @@ void pod_spec_note_gates(const cJSON *spec, struct strmap *gates)
         EACH (container, json_get(spec, lists[i])) {
             if (has_gated_policy(lists[i], container))
                 strmap_add(gates, feature_name(FEATURE_ContainerRestartRules));
+            if (json_path(container, "lifecycle.stopSignal"))
+                strmap_add(gates, feature_name(FEATURE_ContainerStopSignals));
             EACH (rule, json_get(container, "restartPolicyRules"))
                 if (same_text(text_of(rule, "action"), RESTART_ALL))
                     strmap_add(gates, feature_name(FEATURE_RestartAllContainersOnContainerExits));
@@ -59,6 +61,15 @@ void pod_spec_drop_restart_policies(cJSON *spec)
         EACH (container, json_get(spec, lists[i]))
             if (has_gated_policy(lists[i], container))
                 json_remove(container, "restartPolicy");
+}
+
+void pod_spec_drop_stop_signals(cJSON *spec)
+{
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        EACH (container, json_get(spec, lists[i]))
+            if (json_path(container, "lifecycle.stopSignal") &&
+                cJSON_GetArraySize(json_get(container, "lifecycle")) == 1)
+                json_remove(container, "lifecycle");
 }
 
 void pod_spec_refuse_restart_all(const cJSON *spec, const struct field_path *path,

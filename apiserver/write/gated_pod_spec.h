@@ -10,6 +10,8 @@ void pod_spec_note_gates(const cJSON *spec, struct strmap *gates);
 void pod_spec_drop_image_volumes(cJSON *spec);
 /* ContainerRestartRules: removes containers' restart policies, except those of sidecars. */
 void pod_spec_drop_restart_policies(cJSON *spec);
+/* ContainerStopSignals: removes each `lifecycle` that has nothing but a stop signal. */
+void pod_spec_drop_stop_signals(cJSON *spec);
 /* RestartAllContainersOnContainerExits: adds an error for each rule with that action. */
 void pod_spec_refuse_restart_all(const cJSON *spec, const struct field_path *path,
                                  struct field_errors *errors);

@@ -88,7 +88,8 @@ static bool claim_prepare(cJSON *claim, const cJSON *old, const struct subresour
     if (!feature_enabled(FEATURE_CrossNamespaceVolumeDataSource) &&
         *json_str_or(spec, "dataSourceRef.namespace", "") && !json_path(old, "spec.dataSourceRef"))
         json_remove(spec, "dataSourceRef");
-    if (!old && cJSON_IsObject(spec)) {
+    if (!json_path(old, "spec.dataSource") && !json_path(old, "spec.dataSourceRef") &&
+        cJSON_IsObject(spec)) {
         const cJSON *source = json_get(spec, "dataSource"), *ref = json_get(spec, "dataSourceRef");
         if (source && !ref && !is_claim_or_snapshot(source)) {
             json_remove(spec, "dataSource");
