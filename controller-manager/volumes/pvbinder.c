@@ -9,6 +9,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/api/improvement.h"
 #include "common/api/quantity.h"
 #include "common/api/volumes.h"
 #include "controller-manager/framework/controller.h"
@@ -31,6 +32,7 @@ struct binder {
 #define BY_CLAIM   "claim"  /* index of volumes */
 /* Left by a resizer on a volume whose file system has not grown yet. */
 #define PRE_RESIZE_CAPACITY "volume.alpha.kubernetes.io/pre-resize-capacity"
+#define BUILT_IN   "kubernetes.io/" /* prefix of the provisioners in Kubernetes itself */
 
 static void enqueue_with_kind(struct controller *c, const char *kind, const char *key)
 {
@@ -48,6 +50,17 @@ static bool replace_by_answer(cJSON **object, cJSON *answer)
     return true;
 }
 
+static void report_improvement(struct controller *c, const cJSON *object, const char *message)
+{
+    struct binder *s = c->state;
+    recorder_event(s->recorder, object, "Warning", REASON_DIFFERS_FROM_KUBERNETES, "%s", message);
+}
+
+static bool has_policy(const cJSON *volume, const char *policy)
+{
+    return same_text(json_str_or(volume, "spec.persistentVolumeReclaimPolicy", "Retain"), policy);
+}
+
 static const char *claim_phase(const cJSON *o)
 {
     return json_str_or(o, "status.phase", "");
@@ -63,14 +76,13 @@ static char *claim_key_of(const cJSON *volume)
 
 /* --- phases --- */
 
-/* A bound claim keeps its capacity, unless it has asked for more and its volume is a directory,
- * which needs no step on the node. */
+/* A bound claim keeps its capacity, unless it has asked for more and its volume is a local
+ * directory, which needs no step on the node. */
 static void set_claim_capacity(cJSON *claim, const cJSON *volume, bool becomes_bound)
 {
     bool wants_more = quantity_text_value(json_str(claim, "spec.resources.requests.storage")) >
                       quantity_text_value(json_str(claim, "status.capacity.storage"));
-    bool is_directory = json_path(volume, "spec.local") || json_path(volume, "spec.hostPath");
-    if (becomes_bound || (wants_more && is_directory))
+    if (becomes_bound || (wants_more && json_path(volume, "spec.local")))
         json_set(claim, "status.capacity", json_dup(json_path(volume, "spec.capacity")));
     const char *before_resize = meta_annotation(volume, PRE_RESIZE_CAPACITY);
     struct quantity parsed;
@@ -86,8 +98,13 @@ static bool set_claim_status(struct controller *c, cJSON **claim, const char *ph
     if (volume) {
         json_set(changed, "status.accessModes", json_dup(json_path(volume, "spec.accessModes")));
         set_claim_capacity(changed, volume, strcmp(claim_phase(*claim), phase) != 0);
+        if (same_text(claim_phase(*claim), phase) && !local_volume_is_ours(volume) &&
+            !json_equal_at(changed, *claim, "status.capacity"))
+            report_improvement(c, *claim,
+                               "The claim has its local volume's new size. In Kubernetes it gets "
+                               "that size when a kubelet mounts the volume.");
         /* From then on the driver's resizer tells which class the volume has. */
-        if (strcmp(claim_phase(*claim), phase) != 0)
+        if (!one_of(claim_phase(*claim), "Bound,Lost"))
             json_set_str(changed, "status.currentVolumeAttributesClassName",
                          json_str(volume, "spec.volumeAttributesClassName"));
     } else {
@@ -170,6 +187,13 @@ static bool name_volume(struct controller *c, cJSON **claim, const cJSON *volume
 static bool bind_claim_to_volume(struct controller *c, cJSON **volume, cJSON **claim,
                                  struct error **err)
 {
+    if (meta_deleting(*claim) && !claim_is_bound(*claim) && !volume_is_bound_to(*volume, *claim) &&
+        !has_policy(*volume, "Retain")) {
+        report_improvement(c, *claim,
+                           "Not binding a claim that is being deleted. Kubernetes would bind it, "
+                           "and then delete the volume's data.");
+        return true;
+    }
     return name_claim(c, volume, *claim, err) && set_volume_phase(c, volume, "Bound", "", err) &&
            name_volume(c, claim, *volume, err) && set_claim_status(c, claim, "Bound", *volume, err);
 }
@@ -212,16 +236,22 @@ static bool give_default_class(struct controller *c, cJSON **claim, struct error
         claim, update_object(c->client, "v1", "persistentvolumeclaims", changed, err));
 }
 
-/* A pod that uses the claim and is not scheduled yet: its name, caller frees. */
-static char *waiting_pod(struct binder *s, const cJSON *claim)
+static void report_waiting_for_pod(struct binder *s, const cJSON *claim)
 {
     cleanup_free char *key = mem_printf("%s/%s", meta_ns(claim), meta_name(claim));
     cleanup_objects struct kube_object_list pods = {0};
     informer_by_index(s->pods, "claim", key, &pods);
+    cleanup_buf struct buf names = {0};
+    int count = 0;
     for (size_t i = 0; i < pods.count; i++)
-        if (!*json_str_or(pods.items[i]->json, "spec.nodeName", ""))
-            return mem_strdup(pods.items[i]->name);
-    return NULL;
+        if (!*json_str_or(pods.items[i]->json, "spec.nodeName", "") && !pod_terminal(pods.items[i]->json))
+            buf_printf(&names, "%s%s", count++ ? "," : "", pods.items[i]->name);
+    if (count)
+        recorder_event(s->recorder, claim, "Normal", "WaitForPodScheduled",
+                       "waiting for pod%s %s to be scheduled", count > 1 ? "s" : "", buf_str(&names));
+    else
+        recorder_event(s->recorder, claim, "Normal", "WaitForFirstConsumer",
+                       "waiting for first consumer to be created before binding");
 }
 
 static bool provision_volume(struct controller *c, cJSON **claim, const cJSON *class,
@@ -234,9 +264,9 @@ static bool provision_volume(struct controller *c, cJSON **claim, const cJSON *c
         return true;
     }
     const char *provisioner = json_str_or(class, "provisioner", "");
-    if (strcmp(provisioner, "kubernetes.io/no-provisioner") == 0) {
+    if (text_after(provisioner, BUILT_IN)) {
         recorder_event(s->recorder, *claim, "Warning", "ProvisioningFailed",
-                       "no volume plugin matched name: kubernetes.io/no-provisioner");
+                       "no volume plugin matched name: %s", provisioner);
         return true;
     }
     const char *told = meta_annotation(*claim, CLAIM_PROVISIONER);
@@ -258,7 +288,8 @@ static bool provision_volume(struct controller *c, cJSON **claim, const cJSON *c
                        provisioner);
         return true;
     }
-    return local_volume_provision(c->client, s->recorder, s->nodes, s->volumes, claim, class, err);
+    return meta_deleting(*claim) ||
+           local_volume_provision(c->client, s->recorder, s->nodes, s->volumes, claim, class, err);
 }
 
 /* The key of a bound claim that names a volume, or NULL. The caller frees it. */
@@ -289,19 +320,26 @@ static bool is_candidate(void *context, const struct kube_object *volume)
 
 /* The volume that is reserved for the claim, or else, unless it waits for its pod, the smallest of
  * those with the fewest access modes. The caller frees it. */
-static cJSON *find_volume(struct binder *s, const cJSON *claim, bool delayed)
+static cJSON *find_volume(struct controller *c, const cJSON *claim, bool delayed)
 {
     enum { ACCESS_MODES = 4 };
+    struct binder *s = c->state;
     cleanup_free char *key = mem_printf("%s/%s", meta_ns(claim), meta_name(claim));
     cleanup_objects struct kube_object_list reserved = {0}, unclaimed = {0};
     informer_by_index(s->volumes, BY_CLAIM, key, &reserved);
     const struct kube_object *best = volume_best(&reserved, claim, true, NULL, NULL);
-    if (!best && !delayed)
+    int most_modes = best ? cJSON_GetArraySize(json_path(best->json, "spec.accessModes")) - 1 : ACCESS_MODES;
+    if (!delayed && most_modes > 0)
         informer_by_index(s->volumes, BY_CLAIM, "", &unclaimed);
-    for (struct volume_search search = {s, 1}; !best && search.most_modes <= ACCESS_MODES;
+    const struct kube_object *free_one = NULL;
+    for (struct volume_search search = {s, 1}; !free_one && search.most_modes <= most_modes;
          search.most_modes++)
-        best = volume_best(&unclaimed, claim, false, is_candidate, &search);
-    return best ? json_dup(best->json) : NULL;
+        free_one = volume_best(&unclaimed, claim, false, is_candidate, &search);
+    if (best && free_one)
+        report_improvement(c, claim,
+                           "Binding the volume that is reserved for this claim. Kubernetes would "
+                           "bind a free volume that has fewer access modes.");
+    return best || free_one ? json_dup((best ? best : free_one)->json) : NULL;
 }
 
 static bool sync_unbound(struct controller *c, cJSON **claim, struct error **err)
@@ -312,7 +350,7 @@ static bool sync_unbound(struct controller *c, cJSON **claim, struct error **err
     cleanup_object struct kube_object *class = class_of(s, *claim);
     bool delayed = class && strcmp(json_str_or(class->json, "volumeBindingMode", ""),
                                    "WaitForFirstConsumer") == 0;
-    cleanup_json cJSON *volume = find_volume(s, *claim, delayed);
+    cleanup_json cJSON *volume = find_volume(c, *claim, delayed);
     if (volume)
         return bind_claim_to_volume(c, &volume, claim, err);
     if (!given && !give_default_class(c, claim, err))
@@ -320,13 +358,7 @@ static bool sync_unbound(struct controller *c, cJSON **claim, struct error **err
     if (!given && *volume_class(*claim, NULL))
         return true; /* the change queues it again */
     if (delayed && !meta_annotation(*claim, CLAIM_SELECTED_NODE)) {
-        cleanup_free char *pod = waiting_pod(s, *claim);
-        if (pod)
-            recorder_event(s->recorder, *claim, "Normal", "WaitForPodScheduled",
-                           "waiting for pod %s to be scheduled", pod);
-        else
-            recorder_event(s->recorder, *claim, "Normal", "WaitForFirstConsumer",
-                           "waiting for first consumer to be created before binding");
+        report_waiting_for_pod(s, *claim);
     } else if (*class_name) {
         if (!provision_volume(c, claim, class ? class->json : NULL, class_name, err))
             return false;
@@ -400,6 +432,10 @@ static bool sync_bound(struct controller *c, cJSON **claim, struct error **err)
         return mark_claim_lost(
             c, claim, "ClaimMisbound",
             "Two claims are bound to the same volume, this one is bound incorrectly", err);
+    if (json_path(volume, "spec.claimRef") && !volume_is_bound_to(volume, *claim))
+        report_improvement(c, *claim,
+                           "Binding the claim again to its volume, which names it without a UID. "
+                           "Kubernetes would mark the claim Lost.");
     return bind_claim_to_volume(c, &volume, claim, err);
 }
 
@@ -412,8 +448,6 @@ static bool sync_claim(struct controller *c, const char *key, struct error **err
     cleanup_json cJSON *claim = json_dup(cached->json);
     if (meta_annotation(claim, CLAIM_BIND_COMPLETED))
         return sync_bound(c, &claim, err);
-    if (meta_deleting(claim))
-        return true; /* nothing begins any more */
     bool ok = *json_str_or(claim, "spec.volumeName", "") ? sync_named(c, &claim, err)
                                                          : sync_unbound(c, &claim, err);
     if (ok && !claim_is_bound(claim)) {
@@ -425,23 +459,51 @@ static bool sync_claim(struct controller *c, const char *key, struct error **err
 
 /* --- volumes --- */
 
+static bool fail_volume(struct controller *c, cJSON **volume, const char *reason, const char *message,
+                        struct error **err)
+{
+    struct binder *s = c->state;
+    if (same_text(claim_phase(*volume), "Failed"))
+        return true;
+    recorder_event(s->recorder, *volume, "Warning", reason, "%s", message);
+    return set_volume_phase(c, volume, "Failed", message, err);
+}
+
+/* The caller frees it. */
+static char *why_not_deletable(struct controller *c, const cJSON *volume)
+{
+    const char *provisioner = meta_annotation(volume, VOLUME_PROVISIONED_BY);
+    const char *path = json_str(volume, "spec.hostPath.path");
+    if (provisioner)
+        return mem_printf("no volume plugin matched name: %s", provisioner);
+    if (path && !strstr(path, "/tmp/"))
+        return mem_printf("host_path deleter only supports /tmp/.+ but received provided %s", path);
+    if (path)
+        report_improvement(c, volume,
+                           "Keeping the volume. Kubernetes would delete it, and remove its path on "
+                           "the controller-manager's machine.");
+    return mem_printf("error getting deleter volume plugin for volume \"%s\": %s", meta_name(volume),
+                      json_path(volume, "spec.nfs") || path
+                          ? "no deletable volume plugin matched" : "no volume plugin matched");
+}
+
 static bool reclaim_volume(struct controller *c, cJSON **volume, struct error **err)
 {
     struct binder *s = c->state;
-    if (strcmp(json_str_or(*volume, "spec.persistentVolumeReclaimPolicy", "Retain"), "Delete") != 0)
+    if (has_policy(*volume, "Recycle")) {
+        if (!json_path(*volume, "spec.hostPath") && !json_path(*volume, "spec.nfs"))
+            return fail_volume(c, volume, "VolumeFailedRecycle", "No recycler plugin found for the volume!", err);
+        report_improvement(c, *volume, "Keeping the volume's files. Kubernetes would run a pod that deletes them.");
+    }
+    if (!has_policy(*volume, "Delete"))
         return true; /* its data is the administrator's business */
     if (local_volume_is_ours(*volume))
         return local_volume_delete(c->client, s->recorder, s->nodes, *volume, err);
-    if (meta_annotation(*volume, VOLUME_PROVISIONED_BY) || json_path(*volume, "spec.csi") ||
-        meta_deleting(*volume))
+    const char *provisioner = meta_annotation(*volume, VOLUME_PROVISIONED_BY);
+    if (json_path(*volume, "spec.csi") || (provisioner && !text_after(provisioner, BUILT_IN)))
         return true; /* its own provisioner does that */
-    cleanup_free char *message =
-        mem_printf("error getting deleter volume plugin for volume \"%s\": no deletable volume "
-                   "plugin matched",
-                   meta_name(*volume));
-    if (strcmp(claim_phase(*volume), "Failed") != 0)
-        recorder_event(s->recorder, *volume, "Warning", "VolumeFailedDelete", "%s", message);
-    return set_volume_phase(c, volume, "Failed", message, err);
+    cleanup_free char *message = why_not_deletable(c, *volume);
+    return fail_volume(c, volume, "VolumeFailedDelete", message, err);
 }
 
 /* The status is written on the version whose claimRef was checked. */
@@ -519,8 +581,7 @@ static bool sync_volume(struct controller *c, const char *name, struct error **e
     /* The claim got another volume. What was made for it goes, what we had chosen for it is free
      * again. */
     const char *provisioner = meta_annotation(volume, VOLUME_PROVISIONED_BY);
-    if (provisioner &&
-        strcmp(json_str_or(volume, "spec.persistentVolumeReclaimPolicy", ""), "Delete") == 0)
+    if (provisioner && has_policy(volume, "Delete"))
         return release_volume(c, &volume, err);
     cleanup_json cJSON *changed = json_dup(volume);
     if (meta_annotation(volume, BOUND_BY_CONTROLLER)) {
@@ -560,14 +621,18 @@ static bool sync_claim_or_volume(struct controller *c, const char *key, struct e
 
 /* --- what happens --- */
 
-static void look_at_pending(struct controller *c)
+/* Those of a StorageClass, and those that leave their class to the cluster's default. */
+static void look_at_pending(struct controller *c, const char *class)
 {
     struct binder *s = c->state;
     cleanup_objects struct kube_object_list claims = {0};
     informer_list(s->claims, &claims);
-    for (size_t i = 0; i < claims.count; i++)
-        if (!claim_is_bound(claims.items[i]->json))
+    for (size_t i = 0; i < claims.count; i++) {
+        bool given;
+        const char *wanted = volume_class(claims.items[i]->json, &given);
+        if (!claim_is_bound(claims.items[i]->json) && (!given || same_text(wanted, class)))
             enqueue_with_kind(c, CLAIM_KEY, claims.items[i]->key);
+    }
 }
 
 static void enqueue_indexed(struct controller *c, const char *kind, struct informer *informer,
@@ -604,7 +669,7 @@ static void on_volume(void *userdata, enum informer_event event, const struct ku
     if (claim)
         enqueue_with_kind(c, CLAIM_KEY, claim);
     else if (event != INFORMER_DELETED && strcmp(claim_phase(o->json), "Available") == 0)
-        look_at_pending(c);
+        look_at_pending(c, volume_class(o->json, NULL));
 }
 
 static void index_volume_name(const cJSON *claim, void (*add)(void *, const char *), void *ctx)
@@ -624,9 +689,9 @@ static void index_claim_key(const cJSON *volume, void (*add)(void *, const char 
 static void on_class(void *userdata, enum informer_event event, const struct kube_object *old,
                      const struct kube_object *new_object)
 {
-    (void)old, (void)new_object;
+    (void)old;
     if (event != INFORMER_DELETED)
-        look_at_pending(userdata);
+        look_at_pending(userdata, new_object->name);
 }
 
 /* A node tells that it removed a directory, or is gone with all of them. */

@@ -1,0 +1,23 @@
+# A claim that is being deleted is still handed to its provisioner.
+steps:
+- {create: {kind: PersistentVolumeClaim, name: a, finalizers: [example.com/hold], spec: {accessModes: [ReadWriteOnce],
+        resources: {requests: {storage: 1Gi}}, storageClassName: $ID-c}}}
+- {delete: PersistentVolumeClaim/a}
+- {create: {kind: StorageClass, name: $ID-c, provisioner: absent.$ID}}
+--- # Kubernetes' result, written by `run record`
+- step: 0
+  "ConfigMap/kube-root-ca.crt": {"createdInStep": 0, "data.ca.crt": "<set>"}
+  "Events/$ID-n1": {"Node.RegisteredNode": "Normal"}
+  "Namespace/$ID": {"createdInStep": 0, "metadata.labels.kubernetes.io/metadata.name": "$ID", "spec.finalizers.0": "kubernetes", "status.phase": "Active"}
+  "Node/$ID-n1": {"createdInStep": 0, "metadata.annotations.node.alpha.kubernetes.io/ttl": "<set>", "metadata.annotations.volumes.kubernetes.io/controller-managed-attach-detach": "true", "metadata.labels.kubernetes.io/hostname": "$ID-n1", "metadata.labels.scenario": "$ID", "metadata.labels.topology.kubernetes.io/region": "$ID", "spec": "{}", "status.allocatable.cpu": "64", "status.allocatable.ephemeral-storage": "100Gi", "status.allocatable.memory": "256Gi", "status.allocatable.pods": "110", "status.capacity.cpu": "64", "status.capacity.ephemeral-storage": "100Gi", "status.capacity.memory": "256Gi", "status.capacity.pods": "110", "status.conditions.Ready.reason": "Scenario", "status.conditions.Ready.status": "True"}
+  "ServiceAccount/default": {"createdInStep": 0}
+- step: 1
+  "PersistentVolumeClaim/a": {"createdInStep": 1, "metadata.finalizers.0": "example.com/hold", "metadata.finalizers.1": "kubernetes.io/pvc-protection", "spec.accessModes.0": "ReadWriteOnce", "spec.resources.requests.storage": "1Gi", "spec.storageClassName": "$ID-c", "spec.volumeMode": "Filesystem", "status.phase": "Pending"}
+  "Step": {"result.0": "ok"}
+  "Waiting/a": {"ProvisioningFailed": "Warning"}
+- step: 2
+  "PersistentVolumeClaim/a": {"metadata.deletionGracePeriodSeconds": 0, "metadata.deletionTimestamp": "<time>", "metadata.finalizers.1": null}
+  "Waiting/a": null
+- step: 3
+  "PersistentVolumeClaim/a": {"metadata.annotations.volume.beta.kubernetes.io/storage-provisioner": "absent.$ID", "metadata.annotations.volume.kubernetes.io/storage-provisioner": "absent.$ID"}
+  "StorageClass/$ID-c": {"createdInStep": 3, "provisioner": "absent.$ID", "reclaimPolicy": "Delete", "volumeBindingMode": "Immediate"}
