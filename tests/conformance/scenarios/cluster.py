@@ -1,5 +1,4 @@
 """A control plane on loopback, of Skiff's programs or of Kubernetes'. A world adds its nodes in a subclass."""
-import atexit
 import functools
 import itertools
 import os
@@ -15,6 +14,7 @@ from api import BROKEN, Api, at
 
 ROOT = Path(__file__).resolve().parents[3]
 OUTPUT = ROOT / "build/conformance/scenarios"
+MEMORY = "/dev/shm"  # `run` mounts a new one, which goes with its mount namespace
 PATIENCE = int(os.environ.get("PATIENCE", 4))
 SESSION_ID = re.compile(r"s\d{5}x")
 UNWATCHED = {"IPAddress", "FlowSchema", "PriorityLevelConfiguration", "APIService", "ValidatingAdmissionPolicy",
@@ -25,8 +25,7 @@ once = threading.Lock()
 
 @functools.cache
 def certificates():
-    directory = tempfile.mkdtemp(prefix="scenarios-")
-    atexit.register(shutil.rmtree, directory)
+    directory = tempfile.mkdtemp(dir=MEMORY)
     subprocess.run(["bash", "-c", '. tests/tools/control-plane.sh && control_plane_pki "$0"', directory], cwd=ROOT, check=True)
     return directory
 
@@ -60,8 +59,8 @@ class ControlPlane:
         self.is_skiff, self.processes, self.sessions, self.changed = side == "skiff", {}, {}, 0
         self.port = 10000 + self.number % 1000 * 20  # the first of 20; this class uses three
         self.directory = Path(tempfile.mkdtemp(prefix="scenarios-"))
-        self.store_directory = Path(tempfile.mkdtemp(prefix="scenarios-", dir="/dev/shm"))
-        self.logs = OUTPUT / f"logs/{self.number}-{side}"
+        self.store_directory = Path(tempfile.mkdtemp(dir=MEMORY))
+        self.logs = OUTPUT / "logs" / self.__module__ / f"{self.number}-{side}"
         self.logs.mkdir(parents=True, exist_ok=True)
         with once:
             self.pki = certificates()
@@ -130,8 +129,8 @@ class ControlPlane:
             wait_for(component, lambda: self.check_processes() or self.api.call("GET", path)[0] == 404)
         elif component == "scheduler":
             probe["spec"] = {"containers": [{"name": "c", "image": "none"}], "nodeSelector": {"scenario": "none"}}
-            pod = wait_for("a pod", lambda: (made := self.api.call("POST", self.api.path("Pod", "default"), probe))[0] == 201 and made[1])
-            path = self.api.path_of(pod)
+            path = self.api.path("Pod", "default", probe["metadata"]["name"])
+            wait_for("a pod", lambda: self.check_processes() or self.api.call("POST", self.api.path("Pod", "default"), probe)[0] == 201)
             wait_for(component, lambda: self.check_processes() or at(self.api.must("GET", path), "status.conditions"))
             self.api.must("DELETE", path)
 

@@ -34,6 +34,9 @@ class Trial:
         self.ours.append(views)
         self.step, last = len(views) - 1, views[-1]
         self.differences = differences(self.reference[self.step], last)
+        if not self.differences and len(views) <= len(self.scenario.steps):
+            self.verdict, self.differences = "noise", {("Step", "settled"): (False, False)}
+            return
         if not self.differences or has_improvement(last):
             self.verdict = "documented" if self.differences else "same"
             return

@@ -110,6 +110,8 @@ class Session:
                 is_done = is_quiet
             else:
                 is_done = still >= hold if view == expected else is_quiet and still >= patience
+            if is_quiet:
+                cluster.check_processes()
             if is_done:
                 return view
             if now - start > cluster.limit + patience:
@@ -126,7 +128,7 @@ class Session:
                 wanted = expected[self.step] if self.step < len(expected) else None
                 result = step and self.perform(step)
                 views.append(self.settle(result, wanted, hold if self.step < len(steps) else self.cluster.quiet, patience))
-                if wanted not in (None, views[-1]):
+                if wanted not in (None, views[-1]) or "settled" in views[-1].get("Step", {}):
                     break
             return views
         finally:
