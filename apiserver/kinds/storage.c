@@ -45,6 +45,9 @@ void check_attachment_source(const cJSON *source, const struct field_path *p,
             spec, "volumeMode",
             "may not specify volumeMode other than Filesystem in the context of inline volumes", at,
             e);
+    if (one_of(text_of(spec, "persistentVolumeReclaimPolicy"), "Delete,Recycle"))
+        check_unset(spec, "persistentVolumeReclaimPolicy",
+                    "may only be Retain in the context of inline volumes", at, e);
     if (spec && !json_get(spec, "csi"))
         field_required(e, PATH_CHILD(at, "csi"),
                        "has to be specified in the context of inline volumes");
