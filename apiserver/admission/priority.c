@@ -1,4 +1,5 @@
-/* Priority: a pod's class becomes its number.
+/* Priority: a new pod's class becomes its number and preemption policy, which later updates keep.
+ * Only one class may be the default. The two system classes are created when the server starts.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/ */
 #include <string.h>
 #include "apiserver/admission/builtin.h"

@@ -50,11 +50,14 @@ def settable_fields(inactive: set[str]) -> Iterator[tuple[str, str]]:
 
 
 def gate_problems() -> Iterator[str]:
-    uses = subprocess.check_output(["git", "grep", "--untracked", "-ohE", r"(FEATURE_|gate=)\w+", "*.[ch]", "*.schema", ":!tests"], text=True).split()
+    search = ["git", "grep", "--untracked", "-ohE", r"(FEATURE_|gate=)\w+", "*.[ch]", "*.schema", ":!tests"]
+    uses = subprocess.check_output(search, text=True).split()
+    # The gate of a missing feature still decides which fields and values are stored.
+    effects = subprocess.check_output([*search, ":!apiserver/validation", ":!apiserver/write"], text=True).split()
     for name, support in GATES:
         if support == "SWITCHED" and f"FEATURE_{name}" not in uses and f"gate={name}" not in uses:
             yield f"the gate {name} is marked as SWITCHED, but nothing depends on it"
-        elif support != "SWITCHED" and f"FEATURE_{name}" in uses:
+        elif support != "SWITCHED" and f"FEATURE_{name}" in (effects if support == "MISSING" else uses):
             yield f"the gate {name} is marked as {support}, but a program asks for it"
 
 

@@ -40,7 +40,8 @@ class Generator:
                                                              volumeMode=["Block"])}
 
     def claim(self, name):
-        return {"kind": "PersistentVolumeClaim", "name": name, "spec": self.claim_spec(), **self.some(0.1, finalizers=[["example.com/hold"]])}
+        return {"kind": "PersistentVolumeClaim", "name": name, "spec": self.claim_spec(),
+                **self.some(0.1, finalizers=[["example.com/hold"]])}
 
     def user(self):
         self.pods += 1

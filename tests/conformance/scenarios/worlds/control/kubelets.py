@@ -31,7 +31,8 @@ class Kubelets(Player):
         status = {"phase": phase, "conditions": [ready, *conditions], "containerStatuses": containers, **more}
         if not at(pod, "status.startTime"):
             number = next(addresses)
-            ips = [f"10.{128 + (number >> 16)}.{number >> 8 & 255}.{number & 255}", f"fd00:244::{1 + (number >> 12):x}:1{number & 4095:03x}"]
+            ips = [f"10.{128 + (number >> 16)}.{number >> 8 & 255}.{number & 255}",
+                   f"fd00:244::{1 + (number >> 12):x}:1{number & 4095:03x}"]
             status.update(startTime=timestamp(age), podIP=ips[0], podIPs=[{"ip": ip} for ip in ips])
         self.send(pod, "PATCH", "/status", {"metadata": {"uid": pod["metadata"]["uid"]}, "status": status})
 

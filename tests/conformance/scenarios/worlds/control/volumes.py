@@ -24,9 +24,9 @@ class Volumes(Player):
 
     def observe(self):
         """Why the user's new claims wait."""
-        return {f"Waiting/{claim['metadata']['name']}": self.reasons.get(claim["metadata"]["uid"])
-                for claim in self.objects.of_kind("PersistentVolumeClaim") if claim["status"]["phase"] == "Pending"
-                and self.objects.born[claim["metadata"]["uid"]] == self.session.step and not at(claim, "metadata.ownerReferences")}
+        pending = [claim["metadata"] for claim in self.objects.of_kind("PersistentVolumeClaim") if claim["status"]["phase"] == "Pending"]
+        return {f"Waiting/{claim['name']}": self.reasons.get(claim["uid"]) for claim in pending
+                if self.objects.born[claim["uid"]] == self.session.step and not claim.get("ownerReferences")}
 
     def once(self, thing, method, path, body):
         """One request for each version of an object."""
