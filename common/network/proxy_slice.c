@@ -56,17 +56,16 @@ static void add_endpoint(struct proxy_slice *slice, const cJSON *endpoint, const
 {
     const cJSON *conditions = json_get(endpoint, "conditions"),
                 *hints = json_get(endpoint, "hints");
-    bool ready = json_bool(conditions, "ready", true);
-    if (!ready &&
-        !(json_bool(conditions, "serving", false) && json_bool(conditions, "terminating", false)))
-        return;
     struct proxy_slice_endpoint *e = &slice->endpoints[slice->endpoint_count++];
     /* All addresses of one endpoint are fungible; clients use the first. */
     const cJSON *first = cJSON_GetArrayItem(json_get(endpoint, "addresses"), 0);
     if (!address_parse(CANONICAL_ADDRESS(cJSON_GetStringValue(first)), &e->ip) ||
         e->ip.family != slice->family)
         e->ip = (struct address){0};
-    e->ready = ready;
+    e->ready = json_bool(conditions, "ready", true);
+    e->serving = json_bool(conditions, "serving", true);
+    e->terminating = json_bool(conditions, "terminating", false);
+    e->has_node = json_str(endpoint, "nodeName") != NULL;
     e->local = strcmp(json_str_or(endpoint, "nodeName", ""), node_name) == 0;
     e->has_node_hints = cJSON_GetArraySize(json_get(hints, "forNodes")) > 0;
     e->hinted_here = has_name(json_get(hints, "forNodes"), node_name);

@@ -10,11 +10,13 @@
 #define PROXY_SLICE_FIELDS                                                                         \
     "addressType ports endpoints.addresses endpoints.conditions endpoints.nodeName endpoints.hints"
 
-/* Endpoints that are neither ready nor serving while they terminate are left out. */
 struct proxy_slice_endpoint {
     struct address ip; /* none if it is not an address of the slice's family */
-    bool ready : 1;    /* false: terminating and still serving (KEP-1669) */
-    bool local : 1;    /* on this node */
+    bool ready : 1;
+    bool serving : 1;
+    bool terminating : 1;
+    bool local : 1; /* on this node */
+    bool has_node : 1;
     bool has_node_hints : 1;
     bool hinted_here : 1; /* its hints name this node */
     uint16_t zone_hints;  /* its position in the slice's zone_hints plus one; 0: none */

@@ -8,6 +8,7 @@
 #include "common/base/legacy_address.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/strmap.h"
 
 static bool parse_ip(const char *text, int family, struct address *ip)
 {
@@ -73,26 +74,6 @@ static void add_endpoint(struct proxy_group *g, struct proxy_endpoint e)
     g->endpoints[g->count++] = e;
 }
 
-/* An endpoint can be in two slices for a moment. */
-static void remove_duplicates(struct proxy_group *g)
-{
-    struct proxy_group_index index = proxy_group_index_new(g->count);
-    size_t kept = 0;
-    for (size_t i = 0; i < g->count; i++) {
-        uint32_t *slot = proxy_group_index_slot(&index, g, &g->endpoints[i]);
-        if (*slot)
-            continue;
-        g->endpoints[kept++] = g->endpoints[i];
-        *slot = (uint32_t)kept;
-    }
-    g->count = kept;
-    free(index.slots);
-}
-
-/* Which endpoints count: those that are ready; if there is none in the whole group, those that
- * still serve while terminating (KEP-1669). */
-enum pass { PASS_READY, PASS_SERVING_TERMINATING };
-
 struct builder {
     struct proxy_service *out;
     const cJSON *service;
@@ -110,28 +91,81 @@ static uint16_t slice_port(const struct builder *b, const struct proxy_slice *sl
     return slice->family == b->family ? proxy_slice_port(slice, port_name, protocol) : 0;
 }
 
+/* --- the endpoints of one port --- */
+
+struct origin {
+    const struct proxy_slice *slice;
+    const struct proxy_slice_endpoint *endpoint;
+};
+
+/* Each address and port number once, whatever its conditions. */
+struct candidates {
+    struct proxy_group all;
+    struct origin *origins; /* in the same order */
+};
+
+static void candidates_clear(struct candidates *c)
+{
+    free(c->all.endpoints);
+    free(c->origins);
+}
+
+/* Of two entries for one endpoint Kubernetes takes the first, unless the later is on this node. It
+ * reads slices in any order; there we take the more usable entry. */
+static bool replaces(struct origin later, struct origin earlier)
+{
+    const struct proxy_slice_endpoint *a = later.endpoint, *b = earlier.endpoint;
+    if (later.slice == earlier.slice || a->local != b->local)
+        return a->local;
+    return a->ready != b->ready ? a->ready : a->serving && !b->serving;
+}
+
+static struct candidates find_candidates(const struct builder *b, const char *port_name,
+                                         uint8_t protocol)
+{
+    size_t most = 1;
+    for (size_t i = 0; i < b->slice_count; i++)
+        most += b->slices[i]->endpoint_count;
+    struct candidates c = {.all.endpoints = mem_alloc(most * sizeof *c.all.endpoints),
+                           .origins = mem_alloc(most * sizeof *c.origins)};
+    struct proxy_group_index index = proxy_group_index_new(most);
+    for (size_t i = 0; i < b->slice_count; i++) {
+        const struct proxy_slice *slice = b->slices[i];
+        uint16_t port = slice_port(b, slice, port_name, protocol);
+        for (size_t j = 0; port && j < slice->endpoint_count; j++) {
+            const struct proxy_slice_endpoint *e = &slice->endpoints[j];
+            struct proxy_endpoint endpoint = {e->ip, port, e->local, e->has_node};
+            struct origin origin = {slice, e};
+            uint32_t *slot = proxy_group_index_slot(&index, &c.all, &endpoint);
+            if (!e->ip.family || (*slot && !replaces(origin, c.origins[*slot - 1])))
+                continue;
+            if (!*slot)
+                *slot = (uint32_t)++c.all.count;
+            c.all.endpoints[*slot - 1] = endpoint;
+            c.origins[*slot - 1] = origin;
+        }
+    }
+    free(index.slots);
+    return c;
+}
+
 /* --- hints: endpoints meant for this node or zone
  * https://kubernetes.io/docs/concepts/services-networking/topology-aware-routing/ --- */
 
 enum hints { HINTS_NONE, HINTS_NODE, HINTS_ZONE };
 
 /* Hints only help when each ready endpoint has them and one of them is meant for here. */
-static enum hints useful_hints(const struct builder *b, const char *port_name, uint8_t protocol)
+static enum hints useful_hints(const struct builder *b, const struct candidates *c)
 {
     bool nodes = true, zones = *b->zone != 0, this_node = false, this_zone = false;
-    for (size_t i = 0; i < b->slice_count && (nodes || zones); i++) {
-        const struct proxy_slice *slice = b->slices[i];
-        if (slice_port(b, slice, port_name, protocol) == 0)
+    for (size_t i = 0; i < c->all.count && (nodes || zones); i++) {
+        const struct proxy_slice_endpoint *e = c->origins[i].endpoint;
+        if (!e->ready)
             continue;
-        for (size_t j = 0; j < slice->endpoint_count; j++) {
-            const struct proxy_slice_endpoint *e = &slice->endpoints[j];
-            if (!e->ready)
-                continue;
-            nodes = nodes && e->has_node_hints;
-            zones = zones && e->zone_hints;
-            this_node = this_node || e->hinted_here;
-            this_zone = this_zone || (zones && proxy_slice_hints_zone(slice, e, b->zone));
-        }
+        nodes = nodes && e->has_node_hints;
+        zones = zones && e->zone_hints;
+        this_node = this_node || e->hinted_here;
+        this_zone = this_zone || (zones && proxy_slice_hints_zone(c->origins[i].slice, e, b->zone));
     }
     if (nodes && this_node)
         return HINTS_NODE;
@@ -140,47 +174,52 @@ static enum hints useful_hints(const struct builder *b, const char *port_name, u
 
 /* --- groups --- */
 
-static void collect_endpoints(const struct builder *b, struct proxy_group *g, const char *port_name,
-                              bool only_local, enum pass pass, enum hints hints)
+/* Which endpoints count: those that are ready; if there is none in the whole group, those that
+ * still serve while terminating (KEP-1669). */
+enum pass { PASS_READY, PASS_SERVING_TERMINATING };
+
+static void collect_endpoints(const struct builder *b, struct proxy_group *g,
+                              const struct candidates *c, bool only_local, enum pass pass)
 {
-    for (size_t i = 0; i < b->slice_count; i++) {
-        const struct proxy_slice *slice = b->slices[i];
-        uint16_t port = slice_port(b, slice, port_name, g->protocol);
-        for (size_t j = 0; port && j < slice->endpoint_count; j++) {
-            const struct proxy_slice_endpoint *e = &slice->endpoints[j];
-            if (e->ready != (pass == PASS_READY))
-                continue;
-            if (only_local && !e->local) {
-                g->elsewhere = true;
-                continue;
-            }
-            if ((hints == HINTS_NODE && !e->hinted_here) ||
-                (hints == HINTS_ZONE && !proxy_slice_hints_zone(slice, e, b->zone)))
-                continue;
-            if (e->ip.family)
-                add_endpoint(g, (struct proxy_endpoint){e->ip, port, e->local});
+    enum hints hints = only_local || pass != PASS_READY ? HINTS_NONE : useful_hints(b, c);
+    for (size_t i = 0; i < c->all.count; i++) {
+        const struct proxy_slice_endpoint *e = c->origins[i].endpoint;
+        if (pass == PASS_READY ? !e->ready : !e->serving || !e->terminating)
+            continue;
+        if (only_local && !e->local) {
+            g->elsewhere = true;
+            continue;
         }
+        if ((hints == HINTS_NODE && !e->hinted_here) ||
+            (hints == HINTS_ZONE && !proxy_slice_hints_zone(c->origins[i].slice, e, b->zone)))
+            continue;
+        add_endpoint(g, c->all.endpoints[i]);
     }
 }
 
-static size_t add_group(struct builder *b, const char *port_name, uint8_t protocol,
-                        const char *protocol_name, bool only_local)
+/* Valid until the next call. */
+static struct proxy_group *new_group(struct builder *b, const cJSON *port, uint8_t protocol,
+                                     const char *suffix)
 {
     struct proxy_service *s = b->out;
     ARRAY_GROW(s->groups, s->group_count);
-    struct proxy_group *g = &s->groups[s->group_count];
-    *g = (struct proxy_group){
-        .name =
-            mem_printf("%s:%s:%s%s", s->name, port_name, protocol_name, only_local ? "/local" : ""),
+    s->groups[s->group_count] = (struct proxy_group){
+        .name = mem_printf("%s:%s:%s%s", s->name, json_str_or(port, "name", ""),
+                           json_str_or(port, "protocol", "TCP"), suffix),
         .protocol = protocol,
-        .affinity_seconds = b->affinity_seconds,
     };
-    enum hints hints = only_local ? HINTS_NONE : useful_hints(b, port_name, protocol);
-    collect_endpoints(b, g, port_name, only_local, PASS_READY, hints);
+    return &s->groups[s->group_count++];
+}
+
+static size_t add_group(struct builder *b, const cJSON *port, uint8_t protocol,
+                        const struct candidates *c, bool only_local)
+{
+    struct proxy_group *g = new_group(b, port, protocol, only_local ? "/local" : "");
+    g->affinity_seconds = b->affinity_seconds;
+    collect_endpoints(b, g, c, only_local, PASS_READY);
     if (g->count == 0)
-        collect_endpoints(b, g, port_name, only_local, PASS_SERVING_TERMINATING, HINTS_NONE);
-    remove_duplicates(g);
-    return s->group_count++;
+        collect_endpoints(b, g, c, only_local, PASS_SERVING_TERMINATING);
+    return b->out->group_count - 1;
 }
 
 /* --- frontends --- */
@@ -265,11 +304,10 @@ static void add_port(struct builder *b, const cJSON *port)
 {
     const char *type = json_str_or(b->service, "spec.type", "ClusterIP"),
                *name = json_str_or(port, "name", "");
-    const char *protocol_name = json_str_or(port, "protocol", "TCP");
     int64_t number = json_int(port, "port", 0), node_port = json_int(port, "nodePort", 0);
     uint8_t protocol;
     struct address ip;
-    if (number <= 0 || number > 65535 || !proxy_protocol_parse(protocol_name, &protocol) ||
+    if (number <= 0 || number > 65535 || !proxy_protocol_parse(json_str(port, "protocol"), &protocol) ||
         !cluster_ip(b->service, b->family, &ip))
         return;
     bool external = strcmp(type, "NodePort") == 0 || strcmp(type, "LoadBalancer") == 0;
@@ -282,11 +320,13 @@ static void add_port(struct builder *b, const cJSON *port)
     bool has_outside = (external && node_port > 0) || cJSON_GetArraySize(external_ips) > 0 ||
                        cJSON_GetArraySize(ingress) > 0;
 
+    struct candidates candidates = find_candidates(b, name, protocol);
     size_t all = SIZE_MAX, local = SIZE_MAX;
     if (!local_inside || has_outside)
-        all = add_group(b, name, protocol, protocol_name, false);
+        all = add_group(b, port, protocol, &candidates, false);
     if (local_inside || (has_outside && local_outside))
-        local = add_group(b, name, protocol, protocol_name, true);
+        local = add_group(b, port, protocol, &candidates, true);
+    candidates_clear(&candidates);
 
     struct proxy_frontend f = {
         .ip = ip, .port = (uint16_t)number, .group = local_inside ? local : all};
@@ -306,19 +346,27 @@ static void add_port(struct builder *b, const cJSON *port)
     }
 }
 
+/* The addresses that are ready on this node for any port of the slices, even for one that the
+ * Service lacks. */
 static size_t count_local_ready(const struct builder *b)
 {
-    struct proxy_group pods = {0};
+    cleanup_strmap struct strmap ports = {0}, addresses = {0};
     for (size_t i = 0; i < b->slice_count; i++) {
-        for (size_t j = 0; j < b->slices[i]->endpoint_count; j++) {
-            const struct proxy_slice_endpoint *e = &b->slices[i]->endpoints[j];
-            if (e->ready && e->local && e->ip.family == b->family)
-                add_endpoint(&pods, (struct proxy_endpoint){.ip = e->ip});
+        for (size_t j = 0; j < b->slices[i]->port_count; j++) {
+            const struct proxy_slice_port *port = &b->slices[i]->ports[j];
+            cleanup_free char *key = mem_printf("%s/%d", port->name, port->protocol);
+            if (strmap_has(&ports, key))
+                continue;
+            strmap_add(&ports, key);
+            struct candidates c = find_candidates(b, port->name, port->protocol);
+            char text[ADDRESS_TEXT_MAX];
+            for (size_t k = 0; k < c.all.count; k++)
+                if (c.origins[k].endpoint->ready && c.origins[k].endpoint->local)
+                    strmap_add(&addresses, address_text(&c.all.endpoints[k].ip, text));
+            candidates_clear(&c);
         }
     }
-    remove_duplicates(&pods);
-    free(pods.endpoints);
-    return pods.count;
+    return addresses.count;
 }
 
 struct proxy_service *proxy_service_of_slices(const cJSON *service,

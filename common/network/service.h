@@ -14,7 +14,8 @@ const char *proxy_protocol_name(uint8_t protocol); /* as nftables names it */
 struct proxy_endpoint {
     struct address ip;
     uint16_t port;
-    bool local; /* on this node */
+    bool local;    /* on this node */
+    bool has_node; /* false: it may be on any node */
 };
 
 /* The endpoints among which connections are spread. A service port has one such group for all its
