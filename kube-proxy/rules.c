@@ -384,6 +384,14 @@ static const struct proxy_group *find_group(const struct proxy_service *s, const
     return NULL;
 }
 
+static bool have_same_endpoints(const struct proxy_group *a, const struct proxy_group *b)
+{
+    for (size_t i = 0; a->count == b->count && i < a->count; i++)
+        if (!proxy_endpoint_equal(&a->endpoints[i], &b->endpoints[i]))
+            return false;
+    return a->count == b->count;
+}
+
 /* --- changes --- */
 
 static void queue_element_command(const struct rules *r, struct commands *c, const char *verb,
@@ -538,15 +546,18 @@ void rules_set(struct rules *r, const char *name, struct proxy_service *desired)
         strmap_put(&r->services, name, a);
     }
     struct proxy_service *old = a->service;
+    bool udp_changed = false; /* an endpoint that stops serving need not be in any rule */
     for (size_t i = 0; desired && i < desired->group_count; i++) {
-        const struct proxy_group *before = find_group(old, desired->groups[i].name);
+        struct proxy_group *g = &desired->groups[i];
+        const struct proxy_group *before = find_group(old, g->name);
         if (before)
-            keep_places(before, &desired->groups[i]);
+            keep_places(before, g);
+        udp_changed |= before && g->protocol == IPPROTO_UDP && !have_same_endpoints(before, g);
     }
     size_t changes_before = changes_pending(r);
     a->service = desired;
     sync_service_elements(r, a);
-    if (changes_pending(r) != changes_before) {
+    if (udp_changed || changes_pending(r) != changes_before) {
         rules_udp_add(&r->udp, old, desired);
         rules_udp_add(&r->udp, desired, desired);
     }

@@ -2,6 +2,7 @@
 #include <netinet/in.h>
 #include <string.h>
 #include "common/base/mem.h"
+#include "common/program/features.h"
 
 static void add_endpoints(struct rules_udp *u, const struct proxy_group *g)
 {
@@ -21,13 +22,15 @@ void rules_udp_add(struct rules_udp_list *l, const struct proxy_service *fronten
             continue;
         const struct proxy_frontend *current =
             proxy_service_find_frontend(now, IPPROTO_UDP, &f->ip, f->port);
+        const struct proxy_group *serving = current ? &now->groups[current->serving_group] : NULL;
+        /* Before 1.37, flows stay as long as there is no other endpoint for them. */
+        if ((!serving || serving->count == 0) && emulated_minor() < 37)
+            continue;
         ARRAY_GROW(l->items, l->count);
         struct rules_udp *u = &l->items[l->count++];
         *u = (struct rules_udp){.ip = f->ip, .port = f->port};
-        if (current)
-            add_endpoints(u, &now->groups[current->group]);
-        if (current && current->has_inside)
-            add_endpoints(u, &now->groups[current->inside_group]);
+        if (serving)
+            add_endpoints(u, serving);
     }
 }
 

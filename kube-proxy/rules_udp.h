@@ -17,7 +17,7 @@ struct rules_udp_list {
     struct rules_udp *items;
     size_t count;
 };
-/* Adds the frontends of one state of the Service with the endpoints that they have in the other;
+/* Adds the frontends of one state of the Service with their serving endpoints in the other;
  * NULL: no such Service. */
 void rules_udp_add(struct rules_udp_list *l, const struct proxy_service *frontends,
                    const struct proxy_service *now);

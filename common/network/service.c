@@ -222,6 +222,15 @@ static size_t add_group(struct builder *b, const cJSON *port, uint8_t protocol,
     return b->out->group_count - 1;
 }
 
+static size_t add_serving_group(struct builder *b, const cJSON *port, const struct candidates *c)
+{
+    struct proxy_group *g = new_group(b, port, IPPROTO_UDP, "/serving");
+    for (size_t i = 0; i < c->all.count; i++)
+        if (c->origins[i].endpoint->serving)
+            add_endpoint(g, c->all.endpoints[i]);
+    return b->out->group_count - 1;
+}
+
 /* --- frontends --- */
 
 static void add_frontend(struct builder *b, struct proxy_frontend f)
@@ -326,10 +335,12 @@ static void add_port(struct builder *b, const cJSON *port)
         all = add_group(b, port, protocol, &candidates, false);
     if (local_inside || (has_outside && local_outside))
         local = add_group(b, port, protocol, &candidates, true);
-    candidates_clear(&candidates);
 
     struct proxy_frontend f = {
         .ip = ip, .port = (uint16_t)number, .group = local_inside ? local : all};
+    if (protocol == IPPROTO_UDP)
+        f.serving_group = add_serving_group(b, port, &candidates);
+    candidates_clear(&candidates);
     add_frontend(b, f);
     f.group = local_outside ? local : all;
     f.masquerade = !local_outside;

@@ -19,9 +19,10 @@ struct proxy_endpoint {
 };
 
 /* The endpoints among which connections are spread. A service port has one such group for all its
- * endpoints, and one for those of this node where a traffic policy is Local. */
+ * endpoints, and one for those of this node where a traffic policy is Local. A UDP port also has
+ * one for all that are serving. */
 struct proxy_group {
-    char *name; /* "namespace/service:port:protocol", with "/local" behind it for the node's own */
+    char *name; /* "namespace/service:port:protocol", maybe with "/local" or "/serving" behind it */
     uint8_t protocol;     /* IPPROTO_TCP, IPPROTO_UDP, IPPROTO_SCTP */
     int affinity_seconds; /* how long a client stays with its endpoint; 0: not at all */
     bool elsewhere; /* there are endpoints, but only on other nodes, where the policy forbids to go
@@ -49,6 +50,7 @@ struct proxy_frontend {
     size_t group;    /* index */
     bool has_inside; /* pods and processes of this node go to another group: */
     size_t inside_group; /* index */
+    size_t serving_group; /* index; for UDP, the endpoints with which flows may stay */
     bool firewalled;     /* only clients of these addresses are let in */
     struct ranges sources;
 };
