@@ -235,16 +235,22 @@ static char *by_source_chain(struct rules *r, const char *inside, const char *ou
 
 /* --- from a Service to map elements --- */
 
-static void target_elements(struct applied *a, const struct proxy_group *g, enum rules_map targets,
-                            const char *key, struct element_list *l)
+/* For the endpoints that can be their own clients here. from_any_node: pods of other nodes also
+ * arrive without being masqueraded. */
+static void hairpin_elements(const struct proxy_group *g, bool from_any_node, struct element_list *l)
 {
     for (size_t i = 0; i < g->count; i++) {
         char ip[ADDRESS_TEXT_MAX];
-        if (!g->endpoints[i].local)
+        if (!g->endpoints[i].local && g->endpoints[i].has_node && !from_any_node)
             continue;
         address_text(&g->endpoints[i].ip, ip);
         element_list_add(l, "%c%s . %s", 'a' + RULES_HAIRPIN, ip, ip);
     }
+}
+
+static void note_targets(struct applied *a, const struct proxy_group *g, enum rules_map targets,
+                         const char *key)
+{
     if (g->affinity_seconds == 0 && g->count > 0 && common_port(g)) {
         cleanup_free char *name = mem_printf("%c%s", 'a' + (int)targets, key);
         strmap_put(&a->targets, name, g);
@@ -319,11 +325,13 @@ static void frontend_elements(struct rules *r, struct applied *a, const struct p
     if (g->count == 0)
         return;
     enum rules_map targets = by_port ? RULES_NODE_TARGETS : RULES_TARGETS;
-    target_elements(a, g, targets, key, l);
+    note_targets(a, g, targets, key);
+    hairpin_elements(g, f->has_inside, l);
     cleanup_free char *to_endpoints = endpoints_chain(r, g, targets, l), *whole = NULL;
     if (f->has_inside) {
         enum rules_map local = by_port ? RULES_LOCAL_NODE_TARGETS : RULES_LOCAL_TARGETS;
-        target_elements(a, outside, local, key, l);
+        note_targets(a, outside, local, key);
+        hairpin_elements(outside, false, l);
         cleanup_free char *to_local =
             outside->count > 0 ? endpoints_chain(r, outside, local, l) : NULL;
         whole = by_source_chain(r, to_endpoints, to_local, l);
