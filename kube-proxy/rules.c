@@ -9,6 +9,7 @@
 #include <string.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 #include "common/base/strmap.h"
 #include "kube-proxy/element_list.h"
 #include "kube-proxy/rules_table.h"
@@ -384,6 +385,13 @@ static void keep_places(const struct proxy_group *old, struct proxy_group *g)
     g->endpoints = placed;
 }
 
+/* Of the endpoints that remember a client, Kubernetes takes the first in this order. */
+static int compare_as_text(const void *a, const void *b)
+{
+    char x[RULES_ENDPOINT_TEXT_MAX], y[RULES_ENDPOINT_TEXT_MAX];
+    return strcmp(rules_endpoint_text(a, x), rules_endpoint_text(b, y));
+}
+
 static const struct proxy_group *find_group(const struct proxy_service *s, const char *name)
 {
     for (size_t i = 0; s && i < s->group_count; i++)
@@ -444,6 +452,8 @@ static void remove_element(struct rules *r, const char *text)
     } else if (map == OWN_CHAIN || map == OWN_CLIENTS) {
         cleanup_free char *name = mem_strndup(text + 1, strcspn(text + 1, "\n"));
         strmap_remove(&r->own, name);
+        if (map == OWN_CLIENTS) /* the endpoint may return before the set is deleted */
+            buf_printf(&r->filled, "flush set %s " RULES_TABLE " %s\n", rules_family(&r->options), name);
         r->garbage = true;
     } else if (map == SHARED_CHAIN) {
         r->garbage |= strmap_count(&r->chain_users, text + 1, -1) == 0;
@@ -558,7 +568,9 @@ void rules_set(struct rules *r, const char *name, struct proxy_service *desired)
     for (size_t i = 0; desired && i < desired->group_count; i++) {
         struct proxy_group *g = &desired->groups[i];
         const struct proxy_group *before = find_group(old, g->name);
-        if (before)
+        if (g->affinity_seconds > 0)
+            array_sort(g->endpoints, g->count, sizeof *g->endpoints, compare_as_text);
+        else if (before)
             keep_places(before, g);
         udp_changed |= before && g->protocol == IPPROTO_UDP && !have_same_endpoints(before, g);
     }

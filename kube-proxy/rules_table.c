@@ -277,10 +277,10 @@ void rules_print_by_source(struct buf *out, const struct rules_options *o, const
         print_template(out, o, outside, "goto @N\n");
 }
 
-static const char *endpoint_text(const struct proxy_endpoint *e, char out[ADDRESS_TEXT_MAX + 10])
+const char *rules_endpoint_text(const struct proxy_endpoint *e, char out[RULES_ENDPOINT_TEXT_MAX])
 {
     char ip[ADDRESS_TEXT_MAX];
-    snprintf(out, ADDRESS_TEXT_MAX + 10, e->ip.family == AF_INET ? "%s:%d" : "[%s]:%d",
+    snprintf(out, RULES_ENDPOINT_TEXT_MAX, e->ip.family == AF_INET ? "%s:%d" : "[%s]:%d",
              address_text(&e->ip, ip), e->port);
     return out;
 }
@@ -289,7 +289,7 @@ void rules_print_affinity(struct buf *out, const struct rules_options *o,
                           const struct proxy_group *g, char *const *clients)
 {
     const char *family = rules_family(o), *protocol = proxy_protocol_name(g->protocol);
-    char to[ADDRESS_TEXT_MAX + 10];
+    char to[RULES_ENDPOINT_TEXT_MAX];
     for (int known = 1; known >= 0; known--) {
         for (size_t i = 0; i < g->count; i++) {
             if (known)
@@ -298,7 +298,7 @@ void rules_print_affinity(struct buf *out, const struct rules_options *o,
                 buf_printf(out, "%s mod %zu == 0 ", random_number(o), g->count - i);
             buf_printf(out, "update @%s { %s saddr timeout %ds } meta l4proto %s dnat to %s\n",
                        clients[i], family, g->affinity_seconds, protocol,
-                       endpoint_text(&g->endpoints[i], to));
+                       rules_endpoint_text(&g->endpoints[i], to));
         }
     }
     /* A set may be full: then clients are not remembered. */

@@ -23,6 +23,9 @@ enum rules_map {
 extern const char *const rules_map_names[RULES_MAP_COUNT];
 
 const char *rules_family(const struct rules_options *o); /* "ip", "ip6" */
+enum { RULES_ENDPOINT_TEXT_MAX = ADDRESS_TEXT_MAX + 10 };
+/* "10.0.0.1:80" or "[fd00::1]:80". Returns out. */
+const char *rules_endpoint_text(const struct proxy_endpoint *e, char out[RULES_ENDPOINT_TEXT_MAX]);
 /* Empties the table, if it is there, and makes its maps, and the chains to which elements of them
  * lead. */
 void rules_print_maps(struct buf *out, const struct rules_options *o);
