@@ -2,7 +2,7 @@
  * Each Service is rendered as a sorted list of texts and compared with its last list, never with
  * the kernel: after a failed transaction the whole table must be written. Numbered endpoints are
  * compared as arrays, and only those that differ become text. An address that two Services want
- * stays with the one that claimed it first. */
+ * stays with the one that first had endpoints for it. */
 #include "kube-proxy/rules.h"
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -271,22 +271,31 @@ static void print_frontend_key(char key[FRONTEND_KEY_MAX], uint8_t protocol,
         snprintf(key, FRONTEND_KEY_MAX, "%d . %d", protocol, port);
 }
 
+/* Each has one Service for an address, so that one without endpoints does not keep it from another. */
+enum claim { CLAIM_ENDPOINTS = 'e', CLAIM_NO_ENDPOINTS = 'n', CLAIM_FIREWALL = 'f' };
+
 const struct proxy_service *rules_find_service(const struct rules *r, uint8_t protocol,
                                                const struct address *ip, uint16_t port)
 {
-    char text[1 + FRONTEND_KEY_MAX] = {'a' + CLAIM};
-    print_frontend_key(text + 1, protocol, ip, port);
+    char text[2 + FRONTEND_KEY_MAX] = {'a' + CLAIM, CLAIM_ENDPOINTS};
+    print_frontend_key(text + 2, protocol, ip, port);
     const struct applied *owner = strmap_get(&r->claims, text);
+    text[1] = CLAIM_NO_ENDPOINTS;
+    if (!owner)
+        owner = strmap_get(&r->claims, text);
     return owner ? owner->service : NULL;
 }
 
 /* Claims the frontend's address; false when another Service has it. */
-static bool claim(struct rules *r, struct applied *owner, const char *key, struct element_list *l)
+static bool claim(struct rules *r, struct applied *owner, enum claim what, const char *key,
+                  struct element_list *l)
 {
-    cleanup_free char *text = mem_printf("%c%s", 'a' + CLAIM, key);
+    cleanup_free char *text = mem_printf("%c%c%s", 'a' + CLAIM, what, key);
     struct applied *now = strmap_get(&r->claims, text);
-    if (now && now != owner)
+    if (now && now != owner) {
+        owner->conflict = true;
         return false;
+    }
     if (!now)
         strmap_put(&r->claims, text, owner);
     element_list_append(l, text);
@@ -313,17 +322,13 @@ static void frontend_elements(struct rules *r, struct applied *a, const struct p
     bool by_port = !f->ip.family;
     char key[FRONTEND_KEY_MAX];
     print_frontend_key(key, g->protocol, &f->ip, f->port);
-    if (!claim(r, a, key, l)) {
-        a->conflict = true;
-        return;
-    }
-    if (f->firewalled)
+    if (f->firewalled && claim(r, a, CLAIM_FIREWALL, key, l))
         firewall_elements(r, f, key, l);
-    if (outside->count == 0)
+    if (outside->count == 0 && claim(r, a, CLAIM_NO_ENDPOINTS, key, l))
         element_list_add(l, "%c%s : %s",
                          'a' + (by_port ? RULES_NO_ENDPOINT_NODE_PORTS : RULES_NO_ENDPOINTS), key,
                          outside->elsewhere ? "drop" : "goto reject-service");
-    if (g->count == 0)
+    if (g->count == 0 || !claim(r, a, CLAIM_ENDPOINTS, key, l))
         return;
     enum rules_map targets = by_port ? RULES_NODE_TARGETS : RULES_TARGETS;
     note_targets(a, g, targets, key);
@@ -535,23 +540,27 @@ static void sync_service_elements(struct rules *r, struct applied *a)
     a->elements = now;
 }
 
-/* After a Service gave addresses up, others may have been waiting for them. */
-static void reconcile_conflicts(struct rules *r)
-{
-    r->claims_released = false;
-    STRMAP_EACH (e, &r->services) {
-        struct applied *a = e->value;
-        if (a->conflict)
-            sync_service_elements(r, a);
-    }
-}
-
 static size_t changes_pending(const struct rules *r)
 {
     size_t bytes = r->filled.len;
     for (int i = 0; i < RULES_MAP_COUNT; i++)
         bytes += r->removed[i].text.len + r->added[i].text.len;
     return bytes;
+}
+
+/* After a Service gave addresses up, others may have been waiting for them. */
+static void reconcile_conflicts(struct rules *r)
+{
+    r->claims_released = false;
+    STRMAP_EACH (e, &r->services) {
+        struct applied *a = e->value;
+        if (!a->conflict)
+            continue;
+        size_t changes_before = changes_pending(r);
+        sync_service_elements(r, a);
+        if (changes_pending(r) != changes_before)
+            rules_udp_add(&r->udp, a->service, a->service);
+    }
 }
 
 void rules_set(struct rules *r, const char *name, struct proxy_service *desired)
