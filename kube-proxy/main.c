@@ -57,7 +57,7 @@ static const struct flag flags[] = {
      "--detect-local-mode=ClusterCIDR, Service traffic from other addresses is masqueraded"},
     {"service-cluster-ip-range", FLAG_STRING, &service_cidr,
      "CIDR of the cluster's Services, or one for each IP family, in addition to the "
-     "ServiceCIDRs. Connections to unused addresses in it are refused"},
+     "ServiceCIDRs. Packets to unused addresses in it are dropped"},
     {"detect-local-mode", FLAG_STRING, &detect_local_mode,
      "How to recognize traffic from pods: ClusterCIDR (the default), NodeCIDR, BridgeInterface "
      "or InterfaceNamePrefix"},
@@ -71,9 +71,9 @@ static const struct flag flags[] = {
      "Bit of the packet mark, 0 to 31, that marks packets for masquerading"},
     {"nodeport-addresses", FLAG_STRINGS, &node_port_addresses,
      "CIDRs of the addresses on which node ports are open, or \"primary\" for the addresses in "
-     "the Node object (default: all)"},
+     "the Node object (default: primary with --proxy-mode=nftables, otherwise all)"},
     {"proxy-mode", FLAG_STRING, &mode,
-     "Whose behaviour to follow: nftables (the default) or iptables. The rules are nftables rules "
+     "Which of Kubernetes' modes to follow: nftables or iptables. The rules are nftables rules "
      "in any mode"},
     {"iptables-localhost-nodeports", FLAG_BOOL, &localhost_node_ports,
      "With --proxy-mode=iptables, also open node ports on 127.0.0.1, which sets route_localnet"},
@@ -221,18 +221,23 @@ static bool run_proxy(struct error **err)
     bool only_services = same_text(only, "services");
     if (cleanup && !validate_only)
         return cleanup_node_network(cni_conf_dir, err);
+    enum proxy_mode followed = same_text(mode, "nftables")   ? PROXY_MODE_NFTABLES
+                               : same_text(mode, "iptables") ? PROXY_MODE_IPTABLES
+                                                             : PROXY_MODE_UNSET;
+    bool only_primary = followed == PROXY_MODE_NFTABLES && !*node_port_addresses;
     struct settings settings = {
+        .mode = followed,
         .cluster_cidr = cluster_cidr,
         .service_cidr = service_cidr,
         .detect_local_mode = detect_local_mode,
         .bridge_interface = bridge_interface,
         .interface_prefix = interface_prefix,
-        .node_port_addresses = node_port_addresses,
+        .node_port_addresses = only_primary ? "primary" : node_port_addresses,
         .bind_address = bind_address,
         .backend = backend,
         .masquerade_bit = masquerade_bit,
         .masquerade_all = masquerade_all,
-        .localhost_node_ports = localhost_node_ports && same_text(mode, "iptables"),
+        .localhost_node_ports = localhost_node_ports && followed == PROXY_MODE_IPTABLES,
         .configure_routes = configure_routes && !only_services,
     };
     if (!settings_check(&settings, err))

@@ -46,7 +46,7 @@ struct rules {
     struct rules_options options; /* its strings are owned */
     struct strmap services;       /* name -> struct applied */
     struct strmap claims;         /* as text of the element -> struct applied that has it */
-    struct strmap hairpins;       /* element -> how many Services have it */
+    struct strmap counted;        /* as text of the element -> how many Services have it */
     struct strmap chains;         /* chains that any Service may use, made since the last whole
                                    table -> self */
     struct strmap chain_users;    /* of those chains -> how many Services use it */
@@ -101,7 +101,7 @@ void rules_free(struct rules *r)
         return;
     strmap_clear(&r->services, applied_free);
     strmap_clear(&r->claims, NULL);
-    strmap_clear(&r->hairpins, NULL);
+    strmap_clear(&r->counted, NULL);
     strmap_clear(&r->chains, NULL);
     strmap_clear(&r->chain_users, NULL);
     strmap_clear(&r->own, NULL);
@@ -322,7 +322,8 @@ static void frontend_elements(struct rules *r, struct applied *a, const struct p
     bool by_port = !f->ip.family;
     char key[FRONTEND_KEY_MAX];
     print_frontend_key(key, g->protocol, &f->ip, f->port);
-    if (f->firewalled && claim(r, a, CLAIM_FIREWALL, key, l))
+    bool refuses_everybody = r->options.mode == PROXY_MODE_IPTABLES && g->count == 0;
+    if (f->firewalled && !refuses_everybody && claim(r, a, CLAIM_FIREWALL, key, l))
         firewall_elements(r, f, key, l);
     if (outside->count == 0 && claim(r, a, CLAIM_NO_ENDPOINTS, key, l))
         element_list_add(l, "%c%s : %s",
@@ -350,7 +351,9 @@ static void frontend_elements(struct rules *r, struct applied *a, const struct p
 
 static void render(struct rules *r, struct applied *a, struct element_list *l)
 {
+    char ip[ADDRESS_TEXT_MAX];
     a->conflict = false;
+    element_list_add(l, "%c%s", 'a' + RULES_CLUSTER_IPS, address_text(&a->service->cluster_ip, ip));
     for (size_t i = 0; i < a->service->frontend_count; i++)
         frontend_elements(r, a, &a->service->frontends[i], l);
     element_list_sort(l);
@@ -440,11 +443,17 @@ static void print_changes(struct commands *c, struct buf *out)
     buf_free(&c->text);
 }
 
-/* An element of `hairpin` belongs to all Services that have this endpoint. Is this the first, or
- * the last one? */
-static bool hairpin_edge(struct rules *r, const char *text, int by)
+/* Can several Services have one of its elements? A cluster IP may come to a new Service before the
+ * old one's deletion is applied. */
+static bool is_counted(int map)
 {
-    int64_t count = strmap_count(&r->hairpins, text, by);
+    return map == RULES_HAIRPIN || map == RULES_CLUSTER_IPS;
+}
+
+/* Is this the first Service with the element, or the last one? */
+static bool count_element(struct rules *r, const char *text, int by)
+{
+    int64_t count = strmap_count(&r->counted, text, by);
     return by > 0 ? count == 1 : count == 0;
 }
 
@@ -462,7 +471,7 @@ static void remove_element(struct rules *r, const char *text)
         r->garbage = true;
     } else if (map == SHARED_CHAIN) {
         r->garbage |= strmap_count(&r->chain_users, text + 1, -1) == 0;
-    } else if (map != RULES_HAIRPIN || hairpin_edge(r, text + 1, -1)) {
+    } else if (!is_counted(map) || count_element(r, text, -1)) {
         queue_element_command(r, &r->removed[map], "delete", map, text + 1);
     }
 }
@@ -486,7 +495,7 @@ static void add_element(struct rules *r, struct applied *owner, const char *text
         make_own(r, text);
     else if (map == SHARED_CHAIN)
         strmap_count(&r->chain_users, text + 1, 1);
-    else if (map != RULES_HAIRPIN || hairpin_edge(r, text + 1, 1))
+    else if (!is_counted(map) || count_element(r, text, 1))
         queue_element_command(r, &r->added[map], "add", map, text + 1);
 }
 
@@ -636,12 +645,12 @@ void rules_take_all(struct rules *r, struct buf *out)
             int map = text[0] - 'a';
             if (map == OWN_CHAIN || map == OWN_CLIENTS)
                 make_own(r, text);
-            else if (map < RULES_MAP_COUNT && map != RULES_HAIRPIN)
+            else if (map < RULES_MAP_COUNT && !is_counted(map))
                 queue_element_command(r, &r->added[map], "add", map, text + 1);
         }
     }
-    STRMAP_EACH (e, &r->hairpins)
-        queue_element_command(r, &r->added[RULES_HAIRPIN], "add", RULES_HAIRPIN, e->key);
+    STRMAP_EACH (e, &r->counted)
+        queue_element_command(r, &r->added[*e->key - 'a'], "add", *e->key - 'a', e->key + 1);
     rules_take_changes(r, out);
     rules_print_hooks(out, &r->options);
 }

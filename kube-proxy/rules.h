@@ -19,7 +19,8 @@
  * given; who is in none is given to one and remembered.
  *
  * A Service's address without endpoints is in `no-endpoints`, where the filter chains reject its
- * connections. Addresses that only some clients may use are in `firewall`, and with the clients'
+ * connections; so they do at other ports of `cluster-ips`. The rest of the Services' range is
+ * dropped. Addresses that only some clients may use are in `firewall`, and with the clients'
  * ranges in `sources`. The tables of both families, ip and ip6, have the same skeleton. */
 #pragma once
 #include <stdbool.h>

@@ -10,9 +10,9 @@ static bool same(const char *a, const char *b)
 
 bool rules_options_equal(const struct rules_options *a, const struct rules_options *b)
 {
-    return a->family == b->family && same(a->service_cidrs, b->service_cidrs) &&
-           same(a->pods_by, b->pods_by) && same(a->pods, b->pods) &&
-           same(a->node_port_addresses, b->node_port_addresses) &&
+    return a->family == b->family && a->mode == b->mode &&
+           same(a->service_cidrs, b->service_cidrs) && same(a->pods_by, b->pods_by) &&
+           same(a->pods, b->pods) && same(a->node_port_addresses, b->node_port_addresses) &&
            same(a->non_masquerade_cidrs, b->non_masquerade_cidrs) &&
            same(a->own_addresses, b->own_addresses) && a->lacks_numgen == b->lacks_numgen &&
            a->localhost_node_ports == b->localhost_node_ports &&

@@ -3,6 +3,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* Whose behaviour to follow where Kubernetes' modes differ. Unset is nftables, except that node
+ * ports are open on all addresses and invalid packets are dropped, as in Kubernetes' default mode.
+ */
+enum proxy_mode { PROXY_MODE_UNSET, PROXY_MODE_IPTABLES, PROXY_MODE_NFTABLES };
+
 /* Strings of ranges: joined by commas, without overlaps. */
 struct rules_options {
     int family;                /* AF_INET or AF_INET6; so must be the ranges */
@@ -17,6 +22,7 @@ struct rules_options {
     const char *non_masquerade_cidrs;
     uint32_t masquerade_mark; /* one bit of the packet's mark */
     bool masquerade_all;      /* also what pods send to cluster IPs */
+    enum proxy_mode mode;
     bool lacks_numgen;
     const char *own_addresses; /* the node's, if the kernel lacks the fib expression; else NULL */
 };

@@ -24,6 +24,7 @@ const char *const rules_map_names[RULES_MAP_COUNT] = {
     [RULES_FIREWALL] = "firewall",
     [RULES_HAIRPIN] = "hairpin",
     [RULES_SOURCES] = "sources",
+    [RULES_CLUSTER_IPS] = "cluster-ips",
 };
 
 /* After typeof, numgen only names a type for libnftables. The kernel need not have it. */
@@ -39,6 +40,7 @@ static const char *const map_types[RULES_MAP_COUNT] = {
     [RULES_FIREWALL] = "map @N { typeof @K : verdict; }",
     [RULES_HAIRPIN] = "set @N { typeof @F saddr . @F daddr; }",
     [RULES_SOURCES] = "set @N { typeof @K . @F saddr; flags interval; }",
+    [RULES_CLUSTER_IPS] = "set @N { typeof @F daddr; }",
 };
 
 const char *rules_family(const struct rules_options *o)
@@ -137,6 +139,9 @@ static void print_services_chain(struct buf *out, const struct rules_options *o)
     print_template(out, o, "", " }\n");
 }
 
+/* Needs a rule of its own, because it stops matching when the set is full. */
+#define NOTE_REJECTED "update @" REJECTED_SET_NAME " { @F saddr . @F daddr . tcp dport }\n"
+
 /* Those that elements of the maps lead to. */
 static void print_filter_chains(struct buf *out, const struct rules_options *o)
 {
@@ -147,8 +152,7 @@ static void print_filter_chains(struct buf *out, const struct rules_options *o)
                address, address, REJECTED_SET_SIZE, REJECTED_SET_SECONDS);
     print_template(out, o, "",
                    " chain reject-service {\n"
-                   /* A rule of its own, because it stops matching when the set is full. */
-                   "  update @" REJECTED_SET_NAME " { @F saddr . @F daddr . tcp dport }\n"
+                   "  " NOTE_REJECTED
                    "  meta l4proto tcp reject with tcp reset\n"
                    "  reject\n"
                    " }\n"
@@ -190,10 +194,12 @@ void rules_print_hooks(struct buf *out, const struct rules_options *o)
     print_template(out, o, "",
                    " }\n"
                    " chain unknown-services {\n");
+    if (o->mode != PROXY_MODE_IPTABLES)
+        print_template(out, o, "", "  ct state new @F daddr @cluster-ips goto reject-service\n");
     /* What is still addressed to the Services' range here is no Service; it must never leave by a
-     * default route. */
+     * default route. It is not refused, so that the client tries again: the Service may be new. */
     if (*o->service_cidrs)
-        print_template(out, o, "", "  @F daddr @S goto reject-service\n");
+        print_template(out, o, "", "  ct state new @F daddr @S " NOTE_REJECTED "  @F daddr @S drop\n");
     print_template(
         out, o, "",
         " }\n"
@@ -207,10 +213,13 @@ void rules_print_hooks(struct buf *out, const struct rules_options *o)
         " chain filter-input { type filter hook input priority 0; policy accept;\n"
         "  ct state new ct status & dnat != dnat jump without-endpoints\n"
         " }\n"
-        " chain filter-forward { type filter hook forward priority 0; policy accept;\n"
-        /* Packets that connection tracking has lost would reach the pod's peer with the pod's own
-           address. */
-        "  ct state invalid drop\n"
+        " chain filter-forward { type filter hook forward priority 0; policy accept;\n");
+    /* Packets that connection tracking has lost would reach the pod's peer with the pod's own
+     * address. The rule also breaks asymmetric routes, so Kubernetes' nftables mode omits it. */
+    if (o->mode != PROXY_MODE_NFTABLES)
+        buf_adds(out, "  ct state invalid drop\n");
+    print_template(
+        out, o, "",
         "  ct state new ct status & dnat != dnat jump without-endpoints\n"
         "  jump unknown-services\n"
         " }\n"

@@ -18,6 +18,7 @@ enum rules_map {
     RULES_FIREWALL,
     RULES_HAIRPIN, /* these are sets */
     RULES_SOURCES,
+    RULES_CLUSTER_IPS,
     RULES_MAP_COUNT
 };
 extern const char *const rules_map_names[RULES_MAP_COUNT];

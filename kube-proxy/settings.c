@@ -247,6 +247,7 @@ struct rules_options settings_table_options(const struct settings *s, int family
 {
     struct rules_options o = {
         .family = family,
+        .mode = s->mode,
         .service_cidrs = service_ranges_text(services),
         .masquerade_mark = UINT32_C(1) << s->masquerade_bit,
         .masquerade_all = s->masquerade_all,

@@ -315,9 +315,7 @@ static void add_port(struct builder *b, const cJSON *port)
                *name = json_str_or(port, "name", "");
     int64_t number = json_int(port, "port", 0), node_port = json_int(port, "nodePort", 0);
     uint8_t protocol;
-    struct address ip;
-    if (number <= 0 || number > 65535 || !proxy_protocol_parse(json_str(port, "protocol"), &protocol) ||
-        !cluster_ip(b->service, b->family, &ip))
+    if (number <= 0 || number > 65535 || !proxy_protocol_parse(json_str(port, "protocol"), &protocol))
         return;
     bool external = strcmp(type, "NodePort") == 0 || strcmp(type, "LoadBalancer") == 0;
     const cJSON *external_ips = json_path(b->service, "spec.externalIPs");
@@ -337,7 +335,7 @@ static void add_port(struct builder *b, const cJSON *port)
         local = add_group(b, port, protocol, &candidates, true);
 
     struct proxy_frontend f = {
-        .ip = ip, .port = (uint16_t)number, .group = local_inside ? local : all};
+        .ip = b->out->cluster_ip, .port = (uint16_t)number, .group = local_inside ? local : all};
     if (protocol == IPPROTO_UDP)
         f.serving_group = add_serving_group(b, port, &candidates);
     candidates_clear(&candidates);
@@ -401,6 +399,7 @@ struct proxy_service *proxy_service_of_slices(const cJSON *service,
         .family = family,
     };
     b.out->name = mem_printf("%s/%s", ns, name);
+    b.out->cluster_ip = ip;
     if (strcmp(json_str_or(service, "spec.sessionAffinity", "None"), "ClientIP") == 0) {
         int64_t seconds =
             json_int(service, "spec.sessionAffinityConfig.clientIP.timeoutSeconds", 10800);

@@ -57,6 +57,7 @@ struct proxy_frontend {
 
 struct proxy_service {
     char *name; /* "namespace/service" */
+    struct address cluster_ip;
     struct proxy_group *groups;
     size_t group_count;
     struct proxy_frontend *frontends;

@@ -251,6 +251,10 @@ static void take_proxy(cJSON *config, cJSON *plan)
     if (!one_of(json_str_or(proxy, "mode", ""), "iptables,nftables")) {
         report(plan, "KubeProxyConfiguration.mode", json_get(proxy, "mode"));
         json_set_str(proxy, "mode", "nftables");
+        /* Only nftables mode restricts node ports by default. */
+        static const char *const all[] = {"0.0.0.0/0", "::/0"};
+        if (cJSON_GetArraySize(json_get(proxy, "nodePortAddresses")) == 0)
+            json_set(proxy, "nodePortAddresses", cJSON_CreateStringArray(all, ARRAY_LEN(all)));
     }
 }
 

@@ -225,7 +225,8 @@ check "answers on a node" eventually 10 only worker-2 10.97.0.5 second
 check "and on a host that is none" eventually 10 only cp-1 10.97.0.5 second
 check "and in a pod" eventually 5 kn exec second -- node -e 'require("http").get("http://10.97.0.5", r => process.exit(r.statusCode === 200 ? 0 : 1))'
 refused() { on worker-1 curl -s --max-time $((3 * PATIENCE)) "http://$1/"; [ $? -eq 7 ]; }
-check "an unused address of it refuses" eventually 10 refused 10.97.0.9
+check "an unused port of that address refuses" eventually 10 refused 10.97.0.5:81
+check_output "packets to the range's unused addresses are dropped" '10\.97\.0\.(0/28|15) \} drop' on worker-1 nft list chain ip kube-proxy unknown-services
 k delete ipaddress 10.97.0.5 >/dev/null
 check "an IPAddress that somebody deletes comes back" eventually 10 k get ipaddress 10.97.0.5
 k delete servicecidr e2e-more --wait=false >/dev/null
@@ -265,8 +266,7 @@ EOF
     lb6() { jsonpath svc/dual '{.status.loadBalancer.ingress[1].ip}'; }
     check_output "a load balancer's address of each family" '^fd00:89:1::' eventually_output 10 fd00 lb6
     check "answers" eventually 5 only outside "[$(lb6)]" second
-    refused6() { on worker-1 curl -s --max-time $((3 * PATIENCE)) "http://[$1]/"; [ $? -eq 7 ]; }
-    check "an unused IPv6 Service address refuses" refused6 fd00:10:96::fade
+    check "an unused port of an IPv6 Service refuses" refused "[$SIX]:81"
     range=$(k get node worker-2 -o jsonpath='{.spec.podCIDRs[1]}') # the first worker to register has the first one
     check_output "routes to the other node's IPv6 pods" "^$range via fd00:89::22" on worker-1 ip -6 route
     kn label pod second app=closed --overwrite >/dev/null

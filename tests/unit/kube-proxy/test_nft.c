@@ -1,4 +1,5 @@
 /* Connections to Services, as the kernel carries them. */
+#include <poll.h>
 #include <fcntl.h>
 #include "common/linux/own_addresses.h"
 #include "kube-proxy/conntrack.h"
@@ -72,17 +73,27 @@ START_TEST(sources_seen_by_endpoints)
 }
 END_TEST
 
+static bool is_dropped(const char *ip)
+{
+    struct sockaddr_in a = address(ip, 80);
+    struct pollfd p = {.fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), .events = POLLOUT};
+    bool dropped = connect(p.fd, (struct sockaddr *)&a, sizeof a) < 0 && errno == EINPROGRESS &&
+                   poll(&p, 1, 100) == 0;
+    close(p.fd);
+    return dropped;
+}
+
 START_TEST(refused_at_once)
 {
     set_service("TCP", "", 0, 0);
     ck_assert_int_eq(client(SOCK_STREAM, NULL, "10.96.0.7", 80), -ECONNREFUSED); /* no endpoints */
     ck_assert_int_eq(client(SOCK_STREAM, NULL, "10.89.0.21", 30080), -ECONNREFUSED);
     ck_assert_int_eq(client(SOCK_STREAM, NULL, "10.96.0.7", 81), -ECONNREFUSED); /* no such port */
-    ck_assert_int_eq(client(SOCK_STREAM, NULL, "10.96.77.7", 80),
-                     -ECONNREFUSED); /* no such Service */
+    ck_assert(!is_dropped("10.96.0.7"));
+    ck_assert(is_dropped("10.96.77.7")); /* no such Service */
     rules_set(rules, "default/web", NULL);
     commit();
-    ck_assert_int_eq(client(SOCK_STREAM, NULL, "10.96.0.7", 80), -ECONNREFUSED);
+    ck_assert(is_dropped("10.96.0.7"));
 }
 END_TEST
 
@@ -326,7 +337,7 @@ START_TEST(services_of_ipv6)
     }
     set_json(r, AF_INET6, plain, "");
     ck_assert_int_eq(connect6("fd00:96::7", 80), -ECONNREFUSED);
-    ck_assert_int_eq(connect6("fd00:96::8", 80), -ECONNREFUSED);
+    ck_assert_int_eq(connect6("fd00:96::7", 81), -ECONNREFUSED);
     rules_free(r);
 }
 END_TEST

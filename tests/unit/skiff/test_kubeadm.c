@@ -34,6 +34,7 @@ static const struct {
     {KUBEADM_INIT, "kind: KubeProxyConfiguration, ipvs: {scheduler: lc}", "proxy.ipvs",
      "{\"strictARP\":false,\"scheduler\":\"lc\"}"},
     {KUBEADM_INIT, "kind: KubeProxyConfiguration, mode: ipvs", "proxy.mode", "nftables"},
+    {KUBEADM_INIT, "kind: KubeProxyConfiguration, mode: ipvs", "proxy.nodePortAddresses", "::/0"},
     {KUBEADM_INIT, CLUSTER "scheduler: {extraArgs: {feature-gates: A=true}}", "settings.scheduler",
      "A=true"},
     {KUBEADM_INIT, CLUSTER "apiServer: {extraArgs: {runtime-config: api/beta=true}}",
