@@ -45,6 +45,7 @@
 struct family {
     int family;                   /* AF_INET, AF_INET6 */
     struct service_ranges ranges; /* of Services' addresses */
+    struct address node_ip;       /* this node's primary one, if known */
     struct rules *rules;
     struct stale_attempts attempts;
     uint64_t table_handle; /* when the whole table was last written */
@@ -69,6 +70,7 @@ struct proxy {
     int64_t check_kernel_at_ms;
     struct enforcer *enforcer; /* NULL: NetworkPolicies are somebody else's */
     struct query_server *queries;
+    bool has_built_services;
     bool everything;           /* the whole table must be written */
     bool rules_changed;        /* the last sync had something to write */
     struct span_batch steps;
@@ -232,10 +234,11 @@ static void update_service(struct proxy *p, const char *key)
     uint16_t health_port = 0;
     size_t local = 0;
     for (size_t i = 0; i < p->family_count; i++) {
+        const struct proxy_node node = {p->node_name, p->zone, p->families[i].node_ip};
         struct slice_records slices = slice_cache_lock(p->slice_cache, key);
         struct proxy_service *s =
             service ? proxy_service_of_slices(service->json, (struct proxy_slice **)slices.items,
-                                              slices.count, p->zone, p->families[i].family)
+                                              slices.count, &node, p->families[i].family)
                     : NULL;
         slice_cache_unlock(p->slice_cache);
         if (s && s->health_port) {
@@ -408,15 +411,26 @@ static void use_public_api_addresses(struct proxy *p)
         log_error("Cannot update the list of API servers", "err", error_message(err));
 }
 
-/* Which endpoints are meant for this node may depend on its zone. */
-static void look_at_zone(struct proxy *p)
+/* Which endpoints are meant for this node may depend on its zone, and source ranges on its address. */
+static void follow_own_node(struct proxy *p)
 {
     cleanup_object struct kube_object *node = informer_get(p->nodes, p->node_name);
     const char *zone = node ? zone_of(node->json) : "";
-    if (strcmp(zone, p->zone) == 0)
+    bool changed = strcmp(zone, p->zone) != 0;
+    for (size_t i = 0; i < p->family_count; i++) {
+        struct family *f = &p->families[i];
+        struct address ip;
+        if (!settings_primary_address(p->settings, node ? node->json : NULL, f->family, &ip))
+            ip = (struct address){0};
+        changed |= !address_equal(&ip, &f->node_ip);
+        f->node_ip = ip;
+    }
+    if (!changed)
         return;
     free(p->zone);
     p->zone = mem_strdup(zone);
+    if (!p->has_built_services) /* the first sync is about to build them */
+        return;
     cleanup_objects struct kube_object_list services = {0};
     informer_list(p->services, &services);
     for (size_t i = 0; i < services.count; i++)
@@ -550,11 +564,12 @@ static void *sync_thread(void *arg)
         }
         if (nodes) {
             look_at_options(p);
-            look_at_zone(p);
+            follow_own_node(p);
             if (p->behind_nat)
                 use_public_api_addresses(p);
         }
         sync_services(p, names, count);
+        p->has_built_services = true;
         bool ok = program_rules(p);
         span_batch_end(&p->steps, !ok, describe_step, p);
         if (ok) {

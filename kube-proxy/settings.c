@@ -170,8 +170,8 @@ bool node_address(const cJSON *node, const char *type, int family, struct addres
     return false;
 }
 
-static bool primary_address(const struct settings *s, const cJSON *node, int family,
-                            struct address *out)
+bool settings_primary_address(const struct settings *s, const cJSON *node, int family,
+                              struct address *out)
 {
     return (address_parse(s->bind_address, out) && out->family == family) ||
            node_address(node, "InternalIP", family, out) ||
@@ -185,15 +185,8 @@ static bool node_port_ranges(const struct settings *s, int family, const cJSON *
     bool primary = strcmp(s->node_port_addresses, "primary") == 0, named = false;
     const char *list = s->node_port_addresses;
     struct address ip;
-    if (primary && primary_address(s, node, family, &ip)) {
-        char text[ADDRESS_TEXT_MAX];
-        cleanup_free char *cidr =
-            mem_printf("%s/%d", address_text(&ip, text), family == AF_INET ? 32 : 128);
-        struct range r;
-        int f;
-        if (range_of_cidr(cidr, &f, &r))
-            ranges_add(out, r.first, r.last);
-    }
+    if (primary && settings_primary_address(s, node, family, &ip))
+        ranges_add(out, range_number_of(&ip), range_number_of(&ip));
     for (char *item; !primary && (item = next_item(&list));) {
         struct range r;
         int f;
@@ -209,15 +202,8 @@ static bool node_port_ranges(const struct settings *s, int family, const cJSON *
 bool settings_has_node_ports(const struct settings *s, const cJSON *node, const struct address *ip)
 {
     struct ranges ranges = {0};
-    char text[ADDRESS_TEXT_MAX];
-    cleanup_free char *cidr =
-        mem_printf("%s/%d", address_text(ip, text), ip->family == AF_INET ? 32 : 128);
-    struct range own;
-    int family;
-    bool has = !node_port_ranges(s, ip->family, node, &ranges);
-    if (range_of_cidr(cidr, &family, &own))
-        for (size_t i = 0; i < ranges.count && !has; i++)
-            has = ranges.items[i].first <= own.first && own.first <= ranges.items[i].last;
+    bool has = !node_port_ranges(s, ip->family, node, &ranges) ||
+               ranges_contain(&ranges, range_number_of(ip));
     ranges_clear(&ranges);
     return has;
 }

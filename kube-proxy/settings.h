@@ -34,6 +34,9 @@ enum pod_network_backend settings_backend(const struct settings *s);
 size_t settings_families(const struct settings *s, int families[2]);
 /* The list's range of the family; its prefix is 0 when there is none. */
 struct cidr_range settings_range(const char *list, int family);
+/* This node's primary address of the family. node may be NULL. */
+bool settings_primary_address(const struct settings *s, const cJSON *node, int family,
+                              struct address *out);
 /* Does the address have node ports? node: this node's object; NULL while there is none. */
 bool settings_has_node_ports(const struct settings *s, const cJSON *node, const struct address *ip);
 /* For the family's table; the caller clears it. */

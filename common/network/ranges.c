@@ -58,6 +58,14 @@ void ranges_add_all(struct ranges *r, const struct ranges *other)
         ranges_add(r, other->items[i].first, other->items[i].last);
 }
 
+bool ranges_contain(const struct ranges *r, range_number n)
+{
+    for (size_t i = 0; i < r->count; i++)
+        if (r->items[i].first <= n && n <= r->items[i].last)
+            return true;
+    return false;
+}
+
 void ranges_clear(struct ranges *r)
 {
     free(r->items);
@@ -74,6 +82,14 @@ static range_number last_of(int family)
     return family == AF_INET ? (range_number)0xffffffffu : ~(range_number)0;
 }
 
+range_number range_number_of(const struct address *a)
+{
+    range_number n = 0;
+    for (size_t i = 0; i < size_of(a->family); i++)
+        n = n << 8 | a->bytes[i];
+    return n;
+}
+
 bool range_of_cidr(const char *cidr, int *family, struct range *out)
 {
     struct address a;
@@ -81,9 +97,7 @@ bool range_of_cidr(const char *cidr, int *family, struct range *out)
     if (!address_parse_cidr(CANONICAL_ADDRESS(cidr), &a, &prefix))
         return false;
     *family = a.family;
-    range_number n = 0;
-    for (size_t i = 0; i < size_of(a.family); i++)
-        n = n << 8 | a.bytes[i];
+    range_number n = range_number_of(&a);
     unsigned host = (unsigned)size_of(a.family) * 8 - prefix;
     *out = (struct range){n, host >= 128 ? ~(range_number)0 : n | (((range_number)1 << host) - 1)};
     return true;

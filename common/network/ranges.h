@@ -3,6 +3,7 @@
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
+#include "common/base/address.h"
 #include "common/base/buf.h"
 
 typedef unsigned __int128 range_number; /* an IPv4 or IPv6 address, or a port */
@@ -16,8 +17,10 @@ struct ranges {
 void ranges_add(struct ranges *r, range_number first, range_number last);
 void ranges_remove(struct ranges *r, range_number first, range_number last);
 void ranges_add_all(struct ranges *r, const struct ranges *other);
+bool ranges_contain(const struct ranges *r, range_number n);
 void ranges_clear(struct ranges *r);
 
+range_number range_number_of(const struct address *a);
 /* The addresses of "10.0.0.0/8" or "fd00::/8"; false if malformed. family: AF_INET or AF_INET6. */
 bool range_of_cidr(const char *cidr, int *family, struct range *out);
 /* Is this every address of the family? */

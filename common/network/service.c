@@ -79,7 +79,7 @@ struct builder {
     const cJSON *service;
     struct proxy_slice *const *slices;
     size_t slice_count;
-    const char *zone;
+    const struct proxy_node *node;
     int family;
     int affinity_seconds;
 };
@@ -157,7 +157,7 @@ enum hints { HINTS_NONE, HINTS_NODE, HINTS_ZONE };
 /* Hints only help when each ready endpoint has them and one of them is meant for here. */
 static enum hints useful_hints(const struct builder *b, const struct candidates *c)
 {
-    bool nodes = true, zones = *b->zone != 0, this_node = false, this_zone = false;
+    bool nodes = true, zones = *b->node->zone != 0, this_node = false, this_zone = false;
     for (size_t i = 0; i < c->all.count && (nodes || zones); i++) {
         const struct proxy_slice_endpoint *e = c->origins[i].endpoint;
         if (!e->ready)
@@ -165,7 +165,7 @@ static enum hints useful_hints(const struct builder *b, const struct candidates 
         nodes = nodes && e->has_node_hints;
         zones = zones && e->zone_hints;
         this_node = this_node || e->hinted_here;
-        this_zone = this_zone || (zones && proxy_slice_hints_zone(c->origins[i].slice, e, b->zone));
+        this_zone = this_zone || (zones && proxy_slice_hints_zone(c->origins[i].slice, e, b->node->zone));
     }
     if (nodes && this_node)
         return HINTS_NODE;
@@ -191,7 +191,7 @@ static void collect_endpoints(const struct builder *b, struct proxy_group *g,
             continue;
         }
         if ((hints == HINTS_NODE && !e->hinted_here) ||
-            (hints == HINTS_ZONE && !proxy_slice_hints_zone(c->origins[i].slice, e, b->zone)))
+            (hints == HINTS_ZONE && !proxy_slice_hints_zone(c->origins[i].slice, e, b->node->zone)))
             continue;
         add_endpoint(g, c->all.endpoints[i]);
     }
@@ -250,6 +250,14 @@ static void add_external_ips(struct builder *b, const cJSON *list, struct proxy_
     }
 }
 
+/* With ipMode Proxy the load balancer itself hands connections to node ports; packets to its
+ * address are not ours. */
+static bool parse_virtual_ip(const struct builder *b, const cJSON *ingress, struct address *ip)
+{
+    return strcmp(json_str_or(ingress, "ipMode", "VIP"), "Proxy") != 0 &&
+           parse_ip(json_str(ingress, "ip"), b->family, ip);
+}
+
 static void read_source_ranges(const struct builder *b, struct proxy_frontend *f)
 {
     const cJSON *item;
@@ -262,6 +270,14 @@ static void read_source_ranges(const struct builder *b, struct proxy_frontend *f
             f->firewalled = true;
             ranges_add(&f->sources, r.first, r.last);
         }
+    }
+    if (!b->node->ip.family || !ranges_contain(&f->sources, range_number_of(&b->node->ip)))
+        return;
+    /* A node that has a load balancer's address on an interface sends from that address. */
+    cJSON_ArrayForEach (item, json_path(b->service, "status.loadBalancer.ingress")) {
+        struct address ip;
+        if (parse_virtual_ip(b, item, &ip))
+            ranges_add(&f->sources, range_number_of(&ip), range_number_of(&ip));
     }
 }
 
@@ -284,11 +300,9 @@ static void add_load_balancers(struct builder *b, const cJSON *ingress, struct p
     const cJSON *item;
     cJSON_ArrayForEach(item, ingress)
     {
-        /* Proxy: the load balancer itself hands connections to node ports; packets to its address
-         * are not ours. */
-        if (strcmp(json_str_or(item, "ipMode", "VIP"), "Proxy") == 0 ||
-            !ingress_has_port(item, f.port, b->out->groups[f.group].protocol) ||
-            !parse_ip(json_str(item, "ip"), b->family, &f.ip))
+        if (!parse_virtual_ip(b, item, &f.ip))
+            continue;
+        if (!ingress_has_port(item, f.port, b->out->groups[f.group].protocol))
             continue;
         f.firewalled = false;
         f.sources = (struct ranges){0};
@@ -380,7 +394,7 @@ static size_t count_local_ready(const struct builder *b)
 
 struct proxy_service *proxy_service_of_slices(const cJSON *service,
                                               struct proxy_slice *const *slices, size_t slice_count,
-                                              const char *zone, int family)
+                                              const struct proxy_node *node, int family)
 {
     const char *ns = json_str(service, "metadata.namespace"),
                *name = json_str(service, "metadata.name");
@@ -395,7 +409,7 @@ struct proxy_service *proxy_service_of_slices(const cJSON *service,
         .service = service,
         .slices = slices,
         .slice_count = slice_count,
-        .zone = zone,
+        .node = node,
         .family = family,
     };
     b.out->name = mem_printf("%s/%s", ns, name);
@@ -427,7 +441,7 @@ struct proxy_service *proxy_service_build(const cJSON *service, const cJSON *con
     for (size_t i = 0; i < slice_count; i++)
         parsed[i] = proxy_slice_new(slices[i], node->name);
     struct proxy_service *s =
-        proxy_service_of_slices(service, parsed, slice_count, node->zone, family);
+        proxy_service_of_slices(service, parsed, slice_count, node, family);
     for (size_t i = 0; i < slice_count; i++)
         proxy_slice_free(parsed[i]);
     return s;

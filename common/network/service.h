@@ -69,13 +69,14 @@ struct proxy_service {
 /* The node that it is seen from. */
 struct proxy_node {
     const char *name;
-    const char *zone; /* "" when it has none */
+    const char *zone;  /* "" when it has none */
+    struct address ip; /* its primary address in the family, if known */
 };
 /* family: AF_INET or AF_INET6; only addresses of that family count. NULL when there is nothing to
  * do for the Service in it (headless, ExternalName, another proxy's, malformed). */
 struct proxy_service *proxy_service_of_slices(const cJSON *service,
                                               struct proxy_slice *const *slices, size_t slice_count,
-                                              const char *zone, int family);
+                                              const struct proxy_node *node, int family);
 /* The same from the slices' JSON. */
 struct proxy_service *proxy_service_build(const cJSON *service, const cJSON *const *slices,
                                           size_t slice_count, const struct proxy_node *node,
