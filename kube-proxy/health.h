@@ -7,12 +7,19 @@
 #include "kube-proxy/settings.h"
 
 struct health_checks;
-struct health_checks *health_checks_new(void);
+/* is_healthy tells whether the rules are up to date. It is called on the servers' threads. */
+struct health_checks *health_checks_new(bool (*is_healthy)(void *userdata), void *userdata);
 void health_checks_free(struct health_checks *h);
-/* Has the ports where node ports are: at all addresses, or at those that the settings name. node:
- * this node's object, or NULL. */
+/* Has the ports where node ports are: at all addresses, or at those that the settings name. Also
+ * tries again to open those that have failed. node: this node's object, or NULL. */
 void health_checks_follow(struct health_checks *h, const struct settings *s, const cJSON *node);
-/* service: "namespace/name"; port 0: it has none (any more). A port that cannot be opened is told
- * in the log and tried again at the next call. */
-void health_checks_set(struct health_checks *h, const char *service, uint16_t port,
-                       size_t local_endpoints);
+
+struct health_check_state {
+    uint16_t port; /* 0: the Service has none (any more) */
+    /* The index is 0 for IPv4 and 1 for IPv6. */
+    bool has_family[2];
+    size_t local_endpoints[2];
+};
+/* service: "namespace/name". Fails if the port cannot be opened; the next call tries again. */
+bool health_checks_set(struct health_checks *h, const char *service,
+                       const struct health_check_state *state, struct error **err);

@@ -44,10 +44,10 @@ static enum MHD_Result serve_page(void *server, struct MHD_Connection *connectio
     return queued;
 }
 
-struct health_page *health_page_start(const char *address, health_page_fn *fn, void *userdata,
-                                      struct error **err)
+struct health_page *health_page_start(health_page_listen_fn *open_socket, const char *address,
+                                      health_page_fn *fn, void *userdata, struct error **err)
 {
-    int port, listener = httpd_listen_dual_stack(address, &port, err);
+    int port, listener = open_socket(address, &port, err);
     if (listener < 0)
         return NULL;
     struct health_page *page = mem_alloc(sizeof *page);

@@ -11,7 +11,9 @@ struct health_answer {
 typedef unsigned health_page_fn(void *userdata, const char *path, struct health_answer *answer);
 
 struct health_page;
+/* httpd_listen(), or one of its variants. */
+typedef int health_page_listen_fn(const char *address, int *port, struct error **err);
 /* address: "0.0.0.0:10256", "[::]:30123". */
-struct health_page *health_page_start(const char *address, health_page_fn *fn, void *userdata,
-                                      struct error **err);
+struct health_page *health_page_start(health_page_listen_fn *open_socket, const char *address,
+                                      health_page_fn *fn, void *userdata, struct error **err);
 void health_page_stop(struct health_page *page);

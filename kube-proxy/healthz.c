@@ -1,6 +1,7 @@
 #include "kube-proxy/healthz.h"
 #include <string.h>
 #include "common/base/buf.h"
+#include "common/http/httpd.h"
 #include "common/program/component.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -62,7 +63,7 @@ bool healthz_serve(const char *address, void (*check)(void *userdata, struct pro
                                     "Cumulative proxy healthz HTTP status", "code", NULL),
         .livez_total = metric_new(METRIC_COUNTER, "kubeproxy_proxy_livez_total",
                                   "Cumulative proxy livez HTTP status", "code", NULL)};
-    if (health_page_start(address, report_health, s, err)) {
+    if (health_page_start(httpd_listen_dual_stack, address, report_health, s, err)) {
         log_info("Serving /healthz", "address", address);
         return true;
     }

@@ -15,6 +15,7 @@
 #include "common/base/mem.h"
 #include "common/network/slice_cache.h"
 #include "common/client/object_feed.h"
+#include "common/client/recorder.h"
 #include "common/base/pace.h"
 #include "common/base/sort.h"
 #include "common/trace/span_batch.h"
@@ -64,6 +65,8 @@ struct proxy {
     struct slice_cache *slice_cache; /* of struct proxy_slice */
     struct nft *nft; /* these, the zone and the families' ranges and rules: the sync thread's */
     struct health_checks *health;
+    struct kube_client *client;
+    struct recorder *recorder; /* NULL until it is needed */
     struct pod_network *network;
     struct cni_repair *cni;
     struct kernel_watch *kernel;
@@ -228,11 +231,18 @@ static const cJSON **json_of(const struct kube_object_list *l)
     return json;
 }
 
+/* Most nodes never report anything, so the recorder's thread starts late. */
+static struct recorder *recorder_of(struct proxy *p)
+{
+    if (!p->recorder)
+        p->recorder = recorder_new(p->client, "kube-proxy", p->node_name);
+    return p->recorder;
+}
+
 static void update_service(struct proxy *p, const char *key)
 {
     cleanup_object struct kube_object *service = informer_get(p->services, key);
-    uint16_t health_port = 0;
-    size_t local = 0;
+    struct health_check_state health = {0};
     for (size_t i = 0; i < p->family_count; i++) {
         const struct proxy_node node = {p->node_name, p->zone, p->families[i].node_ip};
         struct slice_records slices = slice_cache_lock(p->slice_cache, key);
@@ -242,12 +252,20 @@ static void update_service(struct proxy *p, const char *key)
                     : NULL;
         slice_cache_unlock(p->slice_cache);
         if (s && s->health_port) {
-            health_port = s->health_port;
-            local = s->local_ready > local ? s->local_ready : local;
+            bool is_v6 = p->families[i].family == AF_INET6;
+            health.port = s->health_port;
+            health.has_family[is_v6] = true;
+            health.local_endpoints[is_v6] = s->local_ready;
         }
         rules_set(p->families[i].rules, key, s);
     }
-    health_checks_set(p->health, key, health_port, local);
+    cleanup_error struct error *err = NULL;
+    if (!health_checks_set(p->health, key, &health, &err) && service) {
+        log_error("Could not open a health-check node port", "service", key, "err", error_message(err));
+        recorder_event(recorder_of(p), service->json, "Warning", "FailedToStartServiceHealthcheck",
+                       "node %s failed to start healthcheck \"%s\" on port %d: %s", p->node_name, key,
+                       health.port, error_message(err));
+    }
 }
 
 /* Somebody may have flushed the ruleset. Any thread. */
@@ -660,6 +678,16 @@ static void free_families(struct proxy *p)
     }
 }
 
+static bool is_healthy(void *proxy)
+{
+    struct proxy_health health = {0};
+    if (component_enter()) {
+        proxy_check_health(proxy, &health);
+        component_leave();
+    }
+    return health.healthy;
+}
+
 struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
 {
     struct nft *nft = nft_new(err);
@@ -683,7 +711,8 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     p->behind_nat = o->behind_nat;
     p->only_services = o->only_services;
     p->api_servers_file = o->api_servers_file;
-    p->health = health_checks_new();
+    p->client = o->client;
+    p->health = health_checks_new(is_healthy, p);
     p->min_sync_ms = o->min_sync_ms;
     p->sync_ms = o->sync_ms;
     p->nft = nft;
@@ -789,6 +818,8 @@ void proxy_stop(struct proxy *p)
     span_batch_clear(&p->steps);
     free_families(p);
     health_checks_free(p->health);
+    if (p->recorder)
+        recorder_free(p->recorder);
     pod_network_free(p->network);
     kernel_watch_free(p->kernel);
     cni_repair_free(p->cni);

@@ -199,6 +199,14 @@ static bool node_port_ranges(const struct settings *s, int family, const cJSON *
     return primary || (named && !ranges_all(out, family));
 }
 
+bool settings_restrict_node_ports(const struct settings *s, int family)
+{
+    struct ranges ranges = {0};
+    bool restricts = node_port_ranges(s, family, NULL, &ranges);
+    ranges_clear(&ranges);
+    return restricts;
+}
+
 bool settings_has_node_ports(const struct settings *s, const cJSON *node, const struct address *ip)
 {
     struct ranges ranges = {0};

@@ -37,6 +37,8 @@ struct cidr_range settings_range(const char *list, int family);
 /* This node's primary address of the family. node may be NULL. */
 bool settings_primary_address(const struct settings *s, const cJSON *node, int family,
                               struct address *out);
+/* False if node ports are open on all of the family's addresses. */
+bool settings_restrict_node_ports(const struct settings *s, int family);
 /* Does the address have node ports? node: this node's object; NULL while there is none. */
 bool settings_has_node_ports(const struct settings *s, const cJSON *node, const struct address *ip);
 /* For the family's table; the caller clears it. */
