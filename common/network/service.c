@@ -258,6 +258,8 @@ static bool parse_virtual_ip(const struct builder *b, const cJSON *ingress, stru
            parse_ip(json_str(ingress, "ip"), b->family, ip);
 }
 
+#define SPACES " \t\n\v\f\r"
+
 static void read_source_ranges(const struct builder *b, struct proxy_frontend *f)
 {
     const cJSON *item;
@@ -265,8 +267,11 @@ static void read_source_ranges(const struct builder *b, struct proxy_frontend *f
     {
         struct range r;
         int family;
-        if (cJSON_IsString(item) && range_of_cidr(item->valuestring, &family, &r) &&
-            family == b->family) {
+        /* The API allows spaces around a range. */
+        const char *text = cJSON_IsString(item) ? item->valuestring : "";
+        text += strspn(text, SPACES);
+        cleanup_free char *cidr = mem_strndup(text, strcspn(text, SPACES));
+        if (range_of_cidr(cidr, &family, &r) && family == b->family) {
             f->firewalled = true;
             ranges_add(&f->sources, r.first, r.last);
         }
