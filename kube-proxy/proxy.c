@@ -3,6 +3,7 @@
  * differences are written, except at the start, after a failure, with other options, or when the
  * table is found missing. */
 #include "kube-proxy/proxy.h"
+#include "common/api/improvement.h"
 #include "common/api/node_nat.h"
 #include <pthread.h>
 #include <string.h>
@@ -18,6 +19,7 @@
 #include "common/client/recorder.h"
 #include "common/base/pace.h"
 #include "common/base/sort.h"
+#include "common/base/strmap.h"
 #include "common/trace/span_batch.h"
 #include "common/base/text.h"
 #include "common/base/thread.h"
@@ -65,6 +67,7 @@ struct proxy {
     struct slice_cache *slice_cache; /* of struct proxy_slice */
     struct nft *nft; /* these, the zone and the families' ranges and rules: the sync thread's */
     struct health_checks *health;
+    struct strmap with_unlisted_port; /* names of the Services for which that was reported */
     struct kube_client *client;
     struct recorder *recorder; /* NULL until it is needed */
     struct pod_network *network;
@@ -239,10 +242,24 @@ static struct recorder *recorder_of(struct proxy *p)
     return p->recorder;
 }
 
+static void report_unlisted_port(struct proxy *p, const char *key, const struct kube_object *service,
+                                 bool has_one)
+{
+    if (!has_one) {
+        strmap_remove(&p->with_unlisted_port, key);
+    } else if (!strmap_has(&p->with_unlisted_port, key)) {
+        strmap_add(&p->with_unlisted_port, key);
+        recorder_event(recorder_of(p), service->json, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                       "A port is not served at a load balancer address whose status lists other "
+                       "ports. Kubernetes would serve all of the Service's ports there");
+    }
+}
+
 static void update_service(struct proxy *p, const char *key)
 {
     cleanup_object struct kube_object *service = informer_get(p->services, key);
     struct health_check_state health = {0};
+    bool has_unlisted_port = false;
     for (size_t i = 0; i < p->family_count; i++) {
         const struct proxy_node node = {p->node_name, p->zone, p->families[i].node_ip};
         struct slice_records slices = slice_cache_lock(p->slice_cache, key);
@@ -257,8 +274,10 @@ static void update_service(struct proxy *p, const char *key)
             health.has_family[is_v6] = true;
             health.local_endpoints[is_v6] = s->local_ready;
         }
+        has_unlisted_port |= s && s->has_unlisted_port;
         rules_set(p->families[i].rules, key, s);
     }
+    report_unlisted_port(p, key, service, has_unlisted_port);
     cleanup_error struct error *err = NULL;
     if (!health_checks_set(p->health, key, &health, &err) && service) {
         log_error("Could not open a health-check node port", "service", key, "err", error_message(err));
@@ -818,6 +837,7 @@ void proxy_stop(struct proxy *p)
     span_batch_clear(&p->steps);
     free_families(p);
     health_checks_free(p->health);
+    strmap_clear(&p->with_unlisted_port, NULL);
     if (p->recorder)
         recorder_free(p->recorder);
     pod_network_free(p->network);

@@ -307,8 +307,10 @@ static void add_load_balancers(struct builder *b, const cJSON *ingress, struct p
     {
         if (!parse_virtual_ip(b, item, &f.ip))
             continue;
-        if (!ingress_has_port(item, f.port, b->out->groups[f.group].protocol))
+        if (!ingress_has_port(item, f.port, b->out->groups[f.group].protocol)) {
+            b->out->has_unlisted_port = true;
             continue;
+        }
         f.firewalled = false;
         f.sources = (struct ranges){0};
         read_source_ranges(b, &f);

@@ -62,6 +62,7 @@ struct proxy_service {
     size_t group_count;
     struct proxy_frontend *frontends;
     size_t frontend_count;
+    bool has_unlisted_port; /* left out at a load balancer's address that lists other ports */
     uint16_t health_port; /* where load balancers ask whether this node has endpoints; 0: nowhere */
     size_t local_ready;   /* endpoints of this node, for the answer */
 };
