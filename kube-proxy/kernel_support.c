@@ -24,6 +24,12 @@ static void load_bridge_netfilter(void)
                  "Skiff's CNI plugin does");
 }
 
+bool kernel_supports_ipv6_services(void)
+{
+    return access("/proc/net/if_inet6", F_OK) == 0 &&
+           !kernel_options_missing(KERNEL_FOR_IPV6_SERVICES);
+}
+
 bool kernel_support_probe(struct settings *settings, struct error **err)
 {
     load_bridge_netfilter();

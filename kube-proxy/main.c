@@ -251,6 +251,8 @@ static bool run_proxy(struct error **err)
         error_setf(err, "--kubeconfig is required");
         return false;
     }
+    /* Beside another network plugin, clusterCIDR need not be set. */
+    settings.both_families = !*cluster_cidr && !*service_cidr && kernel_supports_ipv6_services();
     if (!kernel_support_probe(&settings, err) || !kube_client_config_find(kubeconfig, &config, err))
         return false;
     config.servers_file = mem_strdup(api_servers_file);

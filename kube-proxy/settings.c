@@ -149,7 +149,7 @@ size_t settings_families(const struct settings *s, int families[2])
     size_t count = 0;
     const int all[] = {AF_INET, AF_INET6};
     for (size_t i = 0; i < 2; i++)
-        if (settings_range(s->cluster_cidr, all[i]).prefix ||
+        if (s->both_families || settings_range(s->cluster_cidr, all[i]).prefix ||
             settings_range(s->service_cidr, all[i]).prefix)
             families[count++] = all[i];
     if (count == 0)

@@ -23,6 +23,7 @@ struct settings {
     enum proxy_mode mode;
     int64_t masquerade_bit;
     kernel_option_set missing_options;
+    bool both_families; /* whatever the ranges are */
     bool masquerade_all;
     bool localhost_node_ports; /* node ports are also open on 127.0.0.1 */
     bool configure_routes;     /* connecting the nodes' pods is this program's task */
