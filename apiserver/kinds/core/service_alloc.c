@@ -227,7 +227,7 @@ static bool allocate_ips(cJSON *service, const cJSON *old, const struct service_
 }
 
 /* The node port that another of the ports with the same number has (DNS over UDP and TCP share
- * one). */
+ * one, but only in a new Service). */
 static int64_t twin_port(const cJSON *service, const cJSON *port)
 {
     const cJSON *p;
@@ -258,7 +258,7 @@ static bool allocate_ports(cJSON *service, const cJSON *old, const struct servic
     int index = 0;
     cJSON_ArrayForEach (entry, json_path(service, "spec.ports")) {
         int64_t port = json_int(entry, "nodePort", 0);
-        if (!port && needs)
+        if (!port && needs && !old)
             port = twin_port(service, entry);
         if (!port && needs && !pick_port(p, service, &port, err))
             return false;

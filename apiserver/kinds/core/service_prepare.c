@@ -62,13 +62,19 @@ struct port_set {
     uint64_t bits[(UINT16_MAX + 1) / 64];
 };
 
-/* Returns false if the port was in the set. */
-static bool port_set_add(struct port_set *set, int64_t port)
+static size_t port_index(int64_t port)
 {
-    uint64_t n = port < 0 || port > UINT16_MAX ? 0 : (uint64_t)port, bit = UINT64_C(1) << n % 64;
-    bool added = !(set->bits[n / 64] & bit);
-    set->bits[n / 64] |= bit;
-    return added;
+    return port < 0 || port > UINT16_MAX ? 0 : (size_t)port;
+}
+
+static bool port_set_has(const struct port_set *set, int64_t port)
+{
+    return set->bits[port_index(port) / 64] >> port_index(port) % 64 & 1;
+}
+
+static void port_set_add(struct port_set *set, int64_t port)
+{
+    set->bits[port_index(port) / 64] |= UINT64_C(1) << port_index(port) % 64;
 }
 
 static struct port_set node_ports_of(const cJSON *service)
@@ -84,7 +90,7 @@ static bool same_node_ports(const cJSON *a, const cJSON *b)
     /* Every port that the new one names must have been the old one's. */
     struct port_set old = node_ports_of(b);
     EACH (p, json_path(a, "spec.ports"))
-        if (port_set_add(&old, json_int(p, "nodePort", 0)))
+        if (!port_set_has(&old, json_int(p, "nodePort", 0)))
             return false;
     return true;
 }
@@ -129,7 +135,7 @@ static void keep_node_ports(cJSON *service, const cJSON *old)
         strmap_at(&before, json_str_or(p, "name", ""))->number = json_int(p, "nodePort", 0);
     EACH (p, json_path(service, "spec.ports")) {
         int64_t kept = strmap_number(&before, json_str_or(p, "name", ""), 0);
-        if (!json_int(p, "nodePort", 0) && port_set_add(&used, kept))
+        if (!json_int(p, "nodePort", 0) && !port_set_has(&used, kept))
             json_set_int(p, "nodePort", kept);
     }
 }
