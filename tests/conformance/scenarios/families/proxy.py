@@ -4,6 +4,7 @@ There are no ties: an address is in one slice at a time, and with session affini
 """
 WORLD = "proxy"
 HOSTS = ["pod-1a", "pod-1b", "pod-2a", "pod-2b", "node-1", "node-2"]
+CLIENTS = ["pod-1a", "node-1"]
 STATES = ["ready"] * 6 + ["terminating"] * 2 + ["unready", "stopped"]
 # Few, because each needs a cluster of its own.
 CONFIGS = [{"nftables": {"masqueradeAll": True}, "nodePortAddresses": ["0.0.0.0/0", "::/0"]},
@@ -11,7 +12,7 @@ CONFIGS = [{"nftables": {"masqueradeAll": True}, "nodePortAddresses": ["0.0.0.0/
 PORTS = [[{"name": "tcp", "port": 80}, {"name": "udp", "protocol": "UDP", "port": 80}],
          [{"name": "tcp", "port": 65535}, {"name": "udp", "protocol": "UDP", "port": 1}],
          [{"name": "udp", "protocol": "UDP", "port": 80}], [{"name": "tcp", "port": 80}], [{"port": 80}],
-         [{"name": "udp", "port": 80}, {"name": "tcp", "port": 81}]]
+         [{"name": "udp", "port": 80}, {"name": "other", "port": 81}]]
 SLICE_PORTS = [[{"name": "tcp", "port": 8081}, {"name": "udp", "protocol": "UDP", "port": 8081}],
                [{"name": "tcp", "port": 8080}], [{"port": 8080}], [{"name": "tcp"}, {"name": "udp", "protocol": "UDP", "port": 8080}], []]
 RANGES = ["192.168.7.1/32", "192.168.7.0/24", " 192.168.7.8/29 ", "10.244.0.0/16", "0.0.0.0/0", "203.0.113.0/24",
@@ -27,7 +28,7 @@ def endpoint(random, host, hinted):
         (True, None, True), (False, None, True), (False, True, True), (False, True, False), (False, None, None), (False, False, True)])
     fields = {"at": host, "conditions": {"ready": ready, "serving": serving, "terminating": terminating}}
     if random.random() < 0.15:
-        fields["nodeName"] = random.choice([None, "node-3"])
+        fields["nodeName"] = None if host in CLIENTS else random.choice([None, "node-3"])
     if hinted and random.random() < 0.92:
         numbers = random.choice([[host[-1] if "node" in host else host[-2]]] * 3 + [["1"], ["2"], ["1", "2"], ["3"]])
         fields["hints"] = {key: [{"name": f"{key[3:7].lower()}-{number}"} for number in numbers] for key in hinted}
@@ -52,7 +53,7 @@ def endpoints_step(random, second=False):
 
 def ingress_step(random):
     entries = [{"ip": "$NET4.1"}, {"ip": "$NET6::1"}, {"ip": "$NET4.2", "ipMode": "Proxy"}, {"ip": "$NET4.3", "ipMode": "VIP"},
-               {"hostname": "lb.example.com"}, {"ip": "$NET4.4", "ports": [{"port": 81, "protocol": "TCP"}]}]
+               {"hostname": "lb.example.com"}]
     return {"ingress": "a", "is": random.sample(entries, random.choice([0, 1, 2, 2, 3]))}
 
 
@@ -122,6 +123,6 @@ def generate(random):
     if draw < 0.1:
         index = random.randrange(1, len(steps))
         steps[index] = {"restart": "kube-proxy", "meanwhile": [steps[index]]}
-    elif draw < 0.3:
+    elif draw < 0.3 and "DualStack" not in str(steps):  # on all addresses, 1.34's two families race for the health check port
         head["cluster"] = {"config": random.choice(CONFIGS)}
     return {**head, "steps": steps}

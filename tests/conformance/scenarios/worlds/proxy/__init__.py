@@ -15,6 +15,7 @@ from .clients import Clients
 from .network import ADDRESSES, NODE_PORTS, NODES, Network, pod_ranges
 from .services import Services
 
+KINDS = ("Service", "EndpointSlice", "ServiceCIDR", "Event")  # which scenarios can create and see
 PROXIES = tuple(f"kube-proxy.{node}" for node in NODES)
 CONFIG = {"apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration", "mode": "nftables",
           "clusterCIDR": "10.244.0.0/16,fd00:244::/32", "oomScoreAdj": 0,
@@ -78,10 +79,12 @@ class Cluster(ControlPlane):
         self.write_config()
         for node in NODES:
             addresses = [{"type": "InternalIP", "address": address} for address in ADDRESSES[node] + ADDRESSES[node + "-second"]]
-            self.api.must("POST", "/api/v1/nodes", {"metadata": {"name": node, "labels": {"topology.kubernetes.io/zone": f"zone-{node[-1]}"}},
-                                                    "spec": {"podCIDRs": pod_ranges(node)}, "status": {"addresses": addresses}})
+            metadata = {"name": node, "labels": {"topology.kubernetes.io/zone": f"zone-{node[-1]}"}}
+            self.api.must("POST", "/api/v1/nodes",
+                          {"metadata": metadata, "spec": {"podCIDRs": pod_ranges(node)}, "status": {"addresses": addresses}})
         self.barrier = Barrier(self)
         super().populate()
+        self.api.resources = {kind: self.api.resources[kind] for kind in KINDS}
 
     def ask_prober(self, method, *arguments):
         with self.prober_lock:

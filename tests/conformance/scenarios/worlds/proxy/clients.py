@@ -10,12 +10,13 @@ import collections
 import http.client
 import itertools
 import json
+import socket
 import time
 
 from api import at
 from session import Player
 
-from .network import ADDRESSES, FAMILIES, NODES
+from .network import ADDRESSES, FAMILIES, NODES, SERVER_PORTS
 
 CLIENTS = ("pod-1a", "node-1", "outside")
 NODE_ADDRESSES = {"node-1": None, "node-2": None, "node-1-second": ["outside"], "localhost": ["node-1"]}  # and their clients, if not all
@@ -41,7 +42,7 @@ def most_endpoints(slices, family):
 class Clients(Player):
     def __init__(self, session):
         super().__init__(session)
-        self.clients = session.body.get("clients", CLIENTS)
+        self.clients, self.occupied = session.body.get("clients", CLIENTS), []
         self.targets, self.health_ports, self.seen, self.seen_step, self.seen_at = {}, {}, {}, None, 0
 
     def list(self, kind):
@@ -60,9 +61,10 @@ class Clients(Player):
                 places += [(address, address, port["port"], None) for address in external if family_of(address) == family]
                 places += [(host, ADDRESSES[host][FAMILIES.index(family)], port["nodePort"], only)
                            for host, only in NODE_ADDRESSES.items() if "nodePort" in port]
+                title = f"{name} {port['port']}/{port['protocol']} {family}"
                 for (place, address, number, only), client in itertools.product(places, self.clients):
                     if client in (only or self.clients):
-                        self.targets[f"{name} {port['port']}/{port['protocol']} {family}", client, place] = port["protocol"], address, number
+                        self.targets[title, client, place] = port["protocol"], address, number
         if "healthCheckNodePort" in spec:
             self.health_ports[name] = spec["healthCheckNodePort"]
 
@@ -76,7 +78,8 @@ class Clients(Player):
             is_unused = number == UNUSED_PORT
             # Between a pod and another node, only some endpoints' answers may find the way back. A moved flow would be a tie.
             is_kept = not is_unused and (place == "cluster IP") == (client != "outside")
-            routes[f"{port}|{client} to {place}"] = client, protocol, address, number, 1 if is_unused else counts[family_of(address)], is_kept
+            count = 1 if is_unused else counts[family_of(address)]
+            routes[f"{port}|{client} to {place}"] = client, protocol, address, number, count, is_kept
         return routes
 
     def get(self, client, address, port, path):
@@ -97,6 +100,18 @@ class Clients(Player):
         """{get: PATH, at: HOST, port: NUMBER, from: HOST, family: IPv4|IPv6}; by default, from outside to the health port of node-1."""
         address = ADDRESSES[step.get("at", NODES[0])][FAMILIES.index(step.get("family", "IPv4"))]
         return self.get(step.get("from", "outside"), address, step.get("port", 10256), step["get"])
+
+    def step_connect(self, step):
+        """{connect: HOST} connects to it directly from each client, by TCP in both families."""
+        routes = {f"{client} {family}": (client, "TCP", address, SERVER_PORTS[0], 1, False)
+                  for client in self.clients for family, address in zip(FAMILIES, ADDRESSES[step["connect"]])}
+        return self.cluster.ask_prober("probe", routes)
+
+    def step_occupy(self, step):
+        """{occupy: PORT}: another program binds this TCP port on node-1."""
+        with self.cluster.network.inside(NODES[0]):
+            self.occupied.append(socket.socket())
+        self.occupied[-1].bind(("", step["occupy"]))
 
     def check_health(self, port, family):
         answers = {host: self.get((only or ["outside"])[0], ADDRESSES[host][FAMILIES.index(family)], port, "/healthz")
@@ -125,4 +140,6 @@ class Clients(Player):
         return self.seen
 
     def tear_down(self):
+        for each in self.occupied:
+            each.close()
         self.cluster.ask_prober("forget", self.session.id, (self.session.step - 1, self.session.step))

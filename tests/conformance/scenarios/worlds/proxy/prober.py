@@ -16,7 +16,7 @@ import time
 
 from network import ADDRESSES, CLIENT_PORTS, NODES, PODS, SERVER_PORTS, Network, enter
 
-SILENCE = 0.04  # seconds
+SILENCE = 0.03  # seconds
 MISS = 1e-6  # the chance that the attempts miss an endpoint
 NO_ANSWER = "no answer"
 NAMES = {address: name for name, addresses in ADDRESSES.items() for address in addresses}
@@ -167,13 +167,13 @@ class Prober:
             note(name, client, outcomes.get(client, NO_ANSWER))
         return found
 
-    def exchange(self, clients):
+    def exchange(self, clients, silence):
         self.track_udp_for(600)
         for client in clients:
             while self.outcome(client) not in (None, "closed", "ENOTCONN"):  # left from earlier
                 pass
             self.ask(client)
-        return self.collect(clients, SILENCE)
+        return self.collect(clients, silence)
 
     def probe(self, routes, session=None, step=0):
         """The outcomes of new connections on each route. One connection for each outcome is kept for check_kept()."""
@@ -188,7 +188,7 @@ class Prober:
                 else:
                     client.close()
         if session:
-            self.exchange([client for client in kept if client.type == socket.SOCK_DGRAM])
+            self.exchange([client for client in kept if client.type == socket.SOCK_DGRAM], 0)
             self.forget(session, (step - 2, step))
             self.kept[session, step] = kept
         return {name: sorted(outcomes) for name, outcomes in found.items()}
@@ -196,7 +196,7 @@ class Prober:
     def check_kept(self, session, step):
         """What has become of the connections of a step, if they have changed. Where a moved one arrives is left to chance."""
         kept, changes = self.kept.get((session, step), {}), collections.defaultdict(list)
-        outcomes = self.exchange(kept)
+        outcomes = self.exchange(kept, SILENCE)
         for client, (name, before) in kept.items():
             now = outcomes.get(client, NO_ANSWER)
             if now != before:

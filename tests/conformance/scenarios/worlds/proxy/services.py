@@ -40,6 +40,7 @@ class Services(Player):
             thing.setdefault("spec", {}).setdefault("ports", DEFAULT_PORTS)
 
     def adjust(self, thing):
+        """Only whether an object exists; the world `control` compares the fields."""
         thing.clear()
 
     def request(self, *request):
