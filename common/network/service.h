@@ -49,9 +49,9 @@ struct proxy_frontend {
                         way */
     size_t group;    /* index */
     bool has_inside; /* pods and processes of this node go to another group: */
-    size_t inside_group; /* index */
+    size_t inside_group;  /* index */
     size_t serving_group; /* index; for UDP, the endpoints with which flows may stay */
-    bool firewalled;     /* only clients of these addresses are let in */
+    bool firewalled;      /* only clients of these addresses are let in */
     struct ranges sources;
 };
 

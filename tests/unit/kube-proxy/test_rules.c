@@ -260,14 +260,14 @@ START_TEST(an_update_costs_what_changed)
     struct rules *r = rules_new(&options);
     cleanup_buf struct buf many = {0};
     for (int i = 2; i < 102; i++)
-        buf_printf(&many, "%s{\"addresses\":[\"10.244.1.%d\"]}", i > 2 ? "," : "", i);
+        buf_printf(&many, "%s" EP("10.244.1.%d"), i > 2 ? "," : "", i);
     rules_set(r, "default/web", build("", buf_str(&many)));
     free(changes(r));
     /* The third of a hundred goes: the last one takes its place. */
     cleanup_buf struct buf fewer = {0};
     for (int i = 2; i < 102; i++)
         if (i != 4)
-            buf_printf(&fewer, "%s{\"addresses\":[\"10.244.1.%d\"]}", i > 2 ? "," : "", i);
+            buf_printf(&fewer, "%s" EP("10.244.1.%d"), i > 2 ? "," : "", i);
     rules_set(r, "default/web", build("", buf_str(&fewer)));
     cleanup_free char *text = changes(r);
     /* By the cluster IP and by the node port. */
@@ -338,6 +338,30 @@ START_TEST(pods_of_two_services_stay_in_the_hairpin_set)
     cleanup_free char *third = changes(r);
     ck_assert_ptr_nonnull(
         strstr(third, "delete element ip kube-proxy hairpin { 10.244.0.3 . 10.244.0.3 }"));
+    rules_free(r);
+}
+END_TEST
+
+START_TEST(an_endpoint_without_a_node_may_be_its_own_client)
+{
+    struct rules *r = rules_new(&options);
+    rules_set(r, "default/web", build("", "{\"addresses\":[\"10.244.0.3\"]}," EP("10.244.1.2")));
+    cleanup_free char *text = changes(r);
+    ck_assert_ptr_nonnull(strstr(text, "hairpin { 10.244.0.3 . 10.244.0.3 }"));
+    rules_free(r);
+}
+END_TEST
+
+START_TEST(a_reused_cluster_ip_stays_in_its_set)
+{
+    struct rules *r = rules_new(&options);
+    rules_set(r, "default/old", build("", ""));
+    cleanup_free char *first = changes(r);
+    ck_assert_ptr_nonnull(strstr(first, "add element ip kube-proxy cluster-ips { 10.96.0.7 }"));
+    rules_set(r, "default/new", build("", ""));
+    rules_set(r, "default/old", NULL);
+    cleanup_free char *second = changes(r);
+    ck_assert_ptr_null(strstr(second, "cluster-ips"));
     rules_free(r);
 }
 END_TEST
@@ -418,6 +442,8 @@ int main(void)
     tcase_add_test(t, traffic_policies);
     tcase_add_test(t, hints_keep_traffic_near);
     tcase_add_test(t, load_balancers);
+    tcase_add_test(t, an_endpoint_without_a_node_may_be_its_own_client);
+    tcase_add_test(t, a_reused_cluster_ip_stays_in_its_set);
     tcase_add_test(t, services_that_are_not_ours);
     tcase_add_test(t, first_transaction_and_no_change);
     tcase_add_test(t, an_update_costs_what_changed);
