@@ -66,6 +66,7 @@ struct proxy {
     struct object_feed *slice_feed; /* owns `slices` */
     struct slice_cache *slice_cache; /* of struct proxy_slice */
     struct nft *nft; /* these, the zone and the families' ranges and rules: the sync thread's */
+    struct kube_object *node; /* this one as last seen, or NULL; the sync thread's */
     struct health_checks *health;
     struct strmap with_unlisted_port; /* names of the Services for which that was reported */
     struct kube_client *client;
@@ -87,7 +88,7 @@ struct proxy {
     size_t dirty_count, dirty_capacity;
     struct kube_object *apiservers; /* the EndpointSlice of the kubernetes Service, or NULL */
     bool nodes_dirty, tables_missing, stopping;
-    bool node_gone;         /* there was one; a host of the control plane may never have any */
+    bool node_leaving;      /* a host of the control plane may never have a Node */
     bool applied;           /* the last transaction went well */
     int64_t updated_micros; /* when one last did; 0: never */
     int64_t waiting_since;  /* monotonic ms: the oldest change that is not in the kernel; 0: none */
@@ -208,9 +209,9 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
                     const struct kube_object *now)
 {
     struct proxy *p = userdata;
-    if (strcmp((now ? now : old)->name, p->node_name) == 0) {
+    if (now && strcmp(now->name, p->node_name) == 0) {
         pthread_mutex_lock(&p->lock);
-        p->node_gone = !now || is_leaving(now->json);
+        p->node_leaving = is_leaving(now->json);
         pthread_mutex_unlock(&p->lock);
     }
     /* Nodes tell that they are alive all the time; only these matter here. */
@@ -448,10 +449,20 @@ static void use_public_api_addresses(struct proxy *p)
         log_error("Cannot update the list of API servers", "err", error_message(err));
 }
 
+/* A node whose object is deleted keeps its addresses and its zone. */
+static void read_own_node(struct proxy *p)
+{
+    struct kube_object *node = informer_get(p->nodes, p->node_name);
+    if (!node)
+        return;
+    kube_object_unref(p->node);
+    p->node = node;
+}
+
 /* Which endpoints are meant for this node may depend on its zone, and source ranges on its address. */
 static void follow_own_node(struct proxy *p)
 {
-    cleanup_object struct kube_object *node = informer_get(p->nodes, p->node_name);
+    const struct kube_object *node = p->node;
     const char *zone = node ? zone_of(node->json) : "";
     bool changed = strcmp(zone, p->zone) != 0;
     for (size_t i = 0; i < p->family_count; i++) {
@@ -477,7 +488,7 @@ static void follow_own_node(struct proxy *p)
 /* What the tables say beside Services: it depends on this node's object and on the ServiceCIDRs. */
 static void look_at_options(struct proxy *p)
 {
-    cleanup_object struct kube_object *node = informer_get(p->nodes, p->node_name);
+    const struct kube_object *node = p->node;
     cleanup_objects struct kube_object_list cidrs = {0};
     informer_list(p->cidrs, &cidrs);
     cleanup_free const cJSON **json = json_of(&cidrs);
@@ -600,6 +611,7 @@ static void *sync_thread(void *arg)
             look = began + p->sync_ms;
         }
         if (nodes) {
+            read_own_node(p);
             look_at_options(p);
             follow_own_node(p);
             if (p->behind_nat)
@@ -801,7 +813,7 @@ void proxy_check_health(void *proxy, struct proxy_health *out)
     /* A change may be on its way for as long as Kubernetes' kube-proxy gives it. */
     bool late = p->waiting_since && time_monotonic_ms() > p->waiting_since + 2 * p->sync_ms;
     *out = (struct proxy_health){.healthy = there && policies && p->applied && !late,
-                                 .node_eligible = !p->node_gone,
+                                 .node_eligible = !p->node_leaving,
                                  .updated_micros = p->updated_micros,
                                  .family_count = p->family_count};
     pthread_mutex_unlock(&p->lock);
@@ -828,6 +840,7 @@ void proxy_stop(struct proxy *p)
     object_feed_free(p->slice_feed);
     slice_cache_free(p->slice_cache);
     kube_object_unref(p->apiservers);
+    kube_object_unref(p->node);
     informer_free(p->nodes);
     informer_free(p->cidrs);
     for (size_t i = 0; i < p->dirty_count; i++)
