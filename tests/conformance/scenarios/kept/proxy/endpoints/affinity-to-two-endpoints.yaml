@@ -1,0 +1,27 @@
+# A client that two endpoints remember gets the one whose address is first as text.
+world: proxy
+steps:
+- together:
+  - create:
+      kind: Service
+      name: a
+      spec: {type: NodePort, sessionAffinity: ClientIP, ports: [{name: tcp, port: 80}]}
+  - {endpoints: a, are: [pod-2a]}
+- {endpoints: a, are: [pod-2a, pod-1b]}
+- {patch: Service/a, with: {spec: {internalTrafficPolicy: Local}}}
+- {patch: Service/a, with: {spec: {internalTrafficPolicy: Cluster}}}
+--- # Kubernetes' result, written by `run record`
+- step: 0
+- step: 1
+  "Connections/a 80/TCP IPv4": {"node-1 to cluster IP": "pod-2a sees node-1", "node-1 to localhost": "refused", "node-1 to node-1": "pod-2a sees node-1", "node-1 to node-2": "pod-2a sees node-2-gateway", "outside to cluster IP": "pod-2a sees node-1", "outside to node-1": "pod-2a sees node-1", "outside to node-1-second": "refused", "outside to node-2": "pod-2a sees node-2-gateway", "pod-1a to cluster IP": "pod-2a sees pod-1a", "pod-1a to node-1": "pod-2a sees node-1", "pod-1a to node-2": "pod-2a sees node-2-gateway"}
+  "Connections/a 9/TCP IPv4": {"node-1 to cluster IP": "refused", "outside to cluster IP": "refused", "pod-1a to cluster IP": "refused"}
+  "EndpointSlice/a-ipv4": {"": "{}"}
+  "EndpointSlice/a-ipv6": {"": "{}"}
+  "Service/a": {"": "{}"}
+  "Step": {"result.0.0": "ok", "result.1.0": "ok", "result.1.1": "ok"}
+- step: 2
+  "Step": {"result.0": "ok", "result.0.0": null, "result.1": "ok", "result.1.0": null, "result.1.1": null}
+- step: 3
+  "Connections/a 80/TCP IPv4": {"node-1 to cluster IP": "pod-1b sees node-1-gateway", "node-1 to node-1": "pod-1b sees node-1-gateway", "outside to cluster IP": "pod-1b sees node-1-gateway", "outside to node-1": "pod-1b sees node-1-gateway", "pod-1a to cluster IP": "pod-1b sees pod-1a", "pod-1a to node-1": "pod-1b sees node-1-gateway"}
+  "Step": {"result.1": null}
+- step: 4

@@ -1,0 +1,31 @@
+# A client stays with its endpoint, and does not return to one that was gone for a while.
+world: proxy
+steps:
+- together:
+  - create:
+      kind: Service
+      name: a
+      spec: {sessionAffinity: ClientIP, ports: [{name: tcp, port: 80}]}
+  - {endpoints: a, are: [pod-1b]}
+- {endpoints: a, are: [pod-2a, pod-1b]}
+- {endpoints: a, are: [pod-2a]}
+- {endpoints: a, are: [pod-1b, pod-2a]}
+- {endpoints: a, are: [pod-1b]}
+- {endpoints: a, are: [pod-2a, pod-1b]}
+--- # Kubernetes' result, written by `run record`
+- step: 0
+- step: 1
+  "Connections/a 80/TCP IPv4": {"node-1 to cluster IP": "pod-1b sees node-1-gateway", "outside to cluster IP": "pod-1b sees node-1-gateway", "pod-1a to cluster IP": "pod-1b sees pod-1a"}
+  "Connections/a 9/TCP IPv4": {"node-1 to cluster IP": "refused", "outside to cluster IP": "refused", "pod-1a to cluster IP": "refused"}
+  "EndpointSlice/a-ipv4": {"": "{}"}
+  "EndpointSlice/a-ipv6": {"": "{}"}
+  "Service/a": {"": "{}"}
+  "Step": {"result.0.0": "ok", "result.1.0": "ok", "result.1.1": "ok"}
+- step: 2
+  "Step": {"result.0": "ok", "result.0.0": null, "result.1": "ok", "result.1.0": null, "result.1.1": null}
+- step: 3
+  "Connections/a 80/TCP IPv4": {"node-1 to cluster IP": "pod-2a sees node-1", "outside to cluster IP": "pod-2a sees node-1", "pod-1a to cluster IP": "pod-2a sees pod-1a"}
+- step: 4
+- step: 5
+  "Connections/a 80/TCP IPv4": {"node-1 to cluster IP": "pod-1b sees node-1-gateway", "outside to cluster IP": "pod-1b sees node-1-gateway", "pod-1a to cluster IP": "pod-1b sees pod-1a"}
+- step: 6

@@ -1,0 +1,28 @@
+# Hints count only if all ready endpoints have them and one is for this node or zone.
+world: proxy
+steps:
+- together:
+  - create:
+      kind: Service
+      name: a
+      spec: {ports: [{name: tcp, port: 80}]}
+  - {endpoints: a, are: [{at: pod-1b, hints: {forZones: [{name: zone-2}]}}, {at: pod-2a, hints: {forZones: [{name: zone-1}]}}]}
+- {endpoints: a, are: [{at: pod-1b, hints: {forZones: [{name: zone-1}]}}, pod-2a]}
+- {endpoints: a, are: [{at: pod-1b, hints: {forNodes: [{name: node-2}]}}, {at: pod-2a, hints: {forNodes: [{name: node-1}]}}]}
+- {endpoints: a, are: [{at: pod-1b, hints: {forZones: [{name: zone-3}]}}, {at: pod-2a, hints: {forZones: [{name: zone-3}]}}]}
+--- # Kubernetes' result, written by `run record`
+- step: 0
+- step: 1
+  "Connections/a 80/TCP IPv4": {"node-1 to cluster IP": "pod-2a sees node-1", "outside to cluster IP": "pod-2a sees node-1", "pod-1a to cluster IP": "pod-2a sees pod-1a"}
+  "Connections/a 9/TCP IPv4": {"node-1 to cluster IP": "refused", "outside to cluster IP": "refused", "pod-1a to cluster IP": "refused"}
+  "EndpointSlice/a-ipv4": {"": "{}"}
+  "EndpointSlice/a-ipv6": {"": "{}"}
+  "Service/a": {"": "{}"}
+  "Step": {"result.0.0": "ok", "result.1.0": "ok", "result.1.1": "ok"}
+- step: 2
+  "Connections/a 80/TCP IPv4": {"node-1 to cluster IP": "pod-1b sees node-1-gateway, pod-2a sees node-1", "outside to cluster IP": "pod-1b sees node-1-gateway, pod-2a sees node-1", "pod-1a to cluster IP": "pod-1b sees pod-1a, pod-2a sees pod-1a"}
+  "Step": {"result.0": "ok", "result.0.0": null, "result.1": "ok", "result.1.0": null, "result.1.1": null}
+- step: 3
+  "Connections/a 80/TCP IPv4": {"node-1 to cluster IP": "pod-2a sees node-1", "outside to cluster IP": "pod-2a sees node-1", "pod-1a to cluster IP": "pod-2a sees pod-1a"}
+- step: 4
+  "Connections/a 80/TCP IPv4": {"node-1 to cluster IP": "pod-1b sees node-1-gateway, pod-2a sees node-1", "outside to cluster IP": "pod-1b sees node-1-gateway, pod-2a sees node-1", "pod-1a to cluster IP": "pod-1b sees pod-1a, pod-2a sees pod-1a"}
