@@ -40,6 +40,8 @@ def endpoints_step(random, second=False):
     hinted = random.choice([[]] * 5 + [["forZones"], ["forNodes"], ["forZones", "forNodes"]])
     count = random.choice([0, 1, 1, 2] if second else [0, 1, 1, 2, 2, 2, 3])
     step = {"endpoints": "a", "are": [endpoint(random, host, hinted) for host in random.sample(hosts, count)]}
+    if count and random.random() < 0.1:
+        step["are"].append(endpoint(random, random.choice(hosts), hinted))  # often a duplicate
     if second:
         step["slice"] = "b"
     if random.random() < 0.15:
