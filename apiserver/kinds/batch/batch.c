@@ -230,6 +230,11 @@ static void add_if_absent(cJSON *map, const char *key, const char *value)
         json_map_set_str(map, key, value);
 }
 
+/* In Kubernetes, a Job whose labels are defaulted shares one map with its template, so it also gets
+ * the labels that are generated later. This value in the map's unused `valueint` marks that case;
+ * like the sharing, it does not survive serialization. */
+enum { LABELS_OF_TEMPLATE = 1 };
+
 /* A job finds its pods by its uid, unless somebody chose a selector. Who sets these labels
  * otherwise is refused by the validation. */
 static bool job_prepare(cJSON *job, const cJSON *old, const struct subresource *sub,
@@ -243,6 +248,9 @@ static bool job_prepare(cJSON *job, const cJSON *old, const struct subresource *
         add_if_absent(labels, "batch.kubernetes.io/job-name", name);
         add_if_absent(labels, "controller-uid", uid);
         add_if_absent(labels, "batch.kubernetes.io/controller-uid", uid);
+        const cJSON *own = json_path(job, "metadata.labels");
+        if (own && own->valueint == LABELS_OF_TEMPLATE)
+            json_set(job, "metadata.labels", json_dup(labels));
         add_if_absent(json_ensure_object(job, "spec.selector.matchLabels"),
                       "batch.kubernetes.io/controller-uid", uid);
     }
@@ -270,8 +278,11 @@ static void default_job(cJSON *o)
 {
     cJSON *spec = default_object(o, "spec"), *meta = default_object(o, "metadata");
     const cJSON *labels = json_path(spec, "template.metadata.labels");
-    if (labels && meta && !json_get(meta, "labels"))
-        json_map_set(meta, "labels", json_dup(labels));
+    if (labels && meta && !cJSON_GetArraySize(json_get(meta, "labels"))) {
+        cJSON *own = json_dup(labels);
+        own->valueint = LABELS_OF_TEMPLATE;
+        json_map_set(meta, "labels", own);
+    }
     default_job_spec(spec);
 }
 
