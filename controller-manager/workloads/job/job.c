@@ -1,10 +1,12 @@
 /* The Job controller: its queue, its back-off after failed pods, and all its writes to Jobs and
- * their pods. The count of failures in a row lives only in memory; after a restart it is rebuilt
- * from the pods that are still there. */
+ * their pods. The count of failures in a row lives only in memory, so a restart ends the
+ * back-off, as in Kubernetes. */
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/improvement.h"
 #include "common/json/json.h"
+#include "common/linux/clock_jump.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
@@ -115,8 +117,12 @@ static void on_job(void *userdata, enum informer_event event, const struct kube_
 
 /* --- back-off --- */
 
-/* Pods that ended since the last look make the row of failures longer, or end it. The first look
- * has all of them. */
+static bool is_uncounted(const struct job_pod *p)
+{
+    return p->tracked && p->in_range && p->record == NOT_RECORDED;
+}
+
+/* Pods that ended since the last look make the row of failures longer, or end it. */
 static struct failures count_failures(const struct look *x)
 {
     const struct job_state *s = &x->state;
@@ -124,23 +130,18 @@ static struct failures count_failures(const struct look *x)
     const struct failures *known = strmap_get(&x->jobs->failures, x->job->uid);
     struct failures f = known ? *known : (struct failures){0};
     pthread_mutex_unlock(&x->jobs->lock);
-    int64_t success = 0;
-    for (size_t i = 0; i < s->count; i++)
-        if (s->pods[i].succeeded &&
-            (!known || (s->pods[i].tracked && s->pods[i].record == NOT_RECORDED)))
-            success = pod_finish_time(s->pods[i].json) > success ? pod_finish_time(s->pods[i].json)
-                                                                 : success;
+    int64_t success = 0, last = 0;
+    for (const struct job_pod *p = s->pods; p < s->pods + s->count; p++)
+        if (p->succeeded && is_uncounted(p) && pod_finish_time(p->json) > success)
+            success = pod_finish_time(p->json);
     if (success)
         f = (struct failures){0};
-    for (size_t i = 0; i < s->count; i++) {
-        const struct job_pod *p = &s->pods[i];
-        if (!p->failed || (known && (!p->tracked || p->record != NOT_RECORDED)))
-            continue;
-        int64_t at = pod_finish_time(p->json);
+    for (const struct job_pod *p = s->pods; p < s->pods + s->count; p++) {
+        int64_t at = p->failed && is_uncounted(p) ? pod_finish_time(p->json) : 0;
         if (at <= success)
             continue;
         f.in_a_row++;
-        f.last = at > f.last ? at : f.last;
+        f.last = last = at > last ? at : last;
     }
     return f;
 }
@@ -210,6 +211,10 @@ static bool track_active_pods(struct look *x, struct error **err)
         if (!answer)
             return false;
         expectations_wrote(x->jobs->pod_writes, x->job->key, meta_version(answer));
+        recorder_event(x->jobs->recorder, x->job->json, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                       "Restored the finalizer " JOB_TRACKING " of pod %s. Kubernetes would not "
+                       "count this pod when it ends, and would create another.",
+                       meta_name(p->json));
     }
     return true;
 }
@@ -273,6 +278,10 @@ static bool create_missing(struct look *x, int64_t missing, struct failures f, s
         workqueue_add_after(x->c->queue, x->job->key, wait);
     if (!count)
         return true;
+    if (clock_is_far_ahead(f.last, x->now))
+        recorder_event(x->jobs->recorder, x->job->json, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                       "Replacing a pod that failed at a time in the future. Kubernetes would wait "
+                       "until that time.");
     struct creation n = {.x = x, .indexes = indexes};
     cleanup_error struct error *e = NULL;
     log_debug(2, "Too few pods", "job", x->job->key, "creating", log_int((long long)count));
@@ -285,7 +294,7 @@ static bool adjust_pods(struct look *x, struct failures f, struct error **err)
     struct job_state *s = &x->state;
     int64_t wanted = job_wanted_pods(s);
     cleanup_free const cJSON **surplus = mem_alloc(((size_t)s->active + 1) * sizeof(*surplus));
-    size_t count = job_surplus_pods(s, s->active - wanted, x->now, surplus);
+    size_t count = job_surplus_pods(s, s->active - wanted, surplus);
     if (!count) {
         int64_t missing = wanted - s->active - (s->only_failed ? s->terminating : 0);
         return (s->suspended || missing <= 0 || create_missing(x, missing, f, err)) &&
@@ -388,8 +397,9 @@ static bool look_at_pods(struct look *x, struct error **err)
             workqueue_add_after(x->c->queue, x->job->key, deadline * 1000);
         if (!meta_deleting(x->job->json))
             adjusted = adjust_pods(x, f, &e);
-        if (!x->dismissed)
-            job_end_if_complete(s, &end);
+        job_end_if_complete(s, &end);
+        if (x->dismissed && end.condition) /* the sync that sees the deletions writes the status */
+            return write_settled(adjusted, &e, NULL, err);
     }
     cleanup_free bool *settled = mem_alloc(s->count + 1);
     cJSON *status = job_status_new(s, &end, x->now, settled);
@@ -423,10 +433,6 @@ static bool sync_job(struct controller *c, const char *key, struct error **err)
         label_selector_from_json(json_path(job->json, "spec.selector"), err);
     if (!selector)
         return true; /* validated by the API; waiting will not mend it */
-    /* Only the first count of failures in a row needs the pods that have been counted. */
-    pthread_mutex_lock(&s->lock);
-    bool knows_failures = strmap_has(&s->failures, job->uid);
-    pthread_mutex_unlock(&s->lock);
     const struct claim claim = {.client = c->client,
                                 .owner = job->json,
                                 .owner_api_version = "batch/v1",
@@ -436,7 +442,7 @@ static bool sync_job(struct controller *c, const char *key, struct error **err)
                                 .child_resource = "pods",
                                 .selector = selector,
                                 .finalizer = JOB_TRACKING,
-                                .ignored = knows_failures ? pod_retired : NULL};
+                                .ignored = pod_retired};
     cleanup_objects struct kube_object_list pods = {0};
     bool claimed = claim_children(&claim, s->pods, &pods, err);
     label_selector_free(selector);

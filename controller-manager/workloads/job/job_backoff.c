@@ -8,20 +8,24 @@
 
 enum { FIRST_DELAY_S = 10, LONGEST_DELAY_S = 600 };
 
+bool is_sidecar_status(const cJSON *status, const cJSON *init_containers)
+{
+    const cJSON *c;
+    cJSON_ArrayForEach (c, init_containers) {
+        if (strcmp(json_str_or(c, "name", ""), json_str_or(status, "name", "")) == 0)
+            return strcmp(json_str_or(c, "restartPolicy", ""), "Always") == 0;
+    }
+    return false;
+}
+
 /* The latest end among containers that have all ended; 0 when one has not. Of init containers
  * sidecars alone count: the others end before the pod's work begins. */
 static int64_t last_exit(const cJSON *statuses, const cJSON *init_containers)
 {
     int64_t last = 0;
-    const cJSON *s, *c;
+    const cJSON *s;
     cJSON_ArrayForEach (s, statuses) {
-        bool counts = !init_containers;
-        cJSON_ArrayForEach (c, init_containers) {
-            counts =
-                counts || (strcmp(json_str_or(c, "restartPolicy", ""), "Always") == 0 &&
-                           strcmp(json_str_or(c, "name", ""), json_str_or(s, "name", "")) == 0);
-        }
-        if (!counts)
+        if (init_containers && !is_sidecar_status(s, init_containers))
             continue;
         int64_t at = json_time(s, "state.terminated.finishedAt", 0);
         if (!at)

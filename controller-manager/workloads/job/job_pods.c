@@ -7,8 +7,9 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 #include "controller-manager/framework/objects.h"
-#include "controller-manager/workloads/ranking.h"
+#include "controller-manager/workloads/job/job_backoff.h"
 
 enum { GENERATED_PREFIX_MAX = 58 }; /* five characters follow */
 
@@ -38,7 +39,50 @@ static bool indexes_clash(const struct job_state *s)
     return false;
 }
 
-size_t job_surplus_pods(const struct job_state *s, int64_t at_least, int64_t now, const cJSON **out)
+/* Pods are deleted in the ascending order of their keys (Kubernetes' controller.ActivePods). Unlike
+ * a ReplicaSet, a Job compares times exactly and ignores the deletion cost. */
+struct ranked_pod {
+    const cJSON *pod;
+    int64_t keys[8];
+};
+
+static int64_t most_restarts(const cJSON *statuses, const cJSON *init_containers)
+{
+    int64_t most = 0;
+    const cJSON *status;
+    cJSON_ArrayForEach (status, statuses) {
+        int64_t restarts = json_int(status, "restartCount", 0);
+        if (restarts > most && (!init_containers || is_sidecar_status(status, init_containers)))
+            most = restarts;
+    }
+    return most;
+}
+
+static struct ranked_pod rank_pod(const struct job_pod *p)
+{
+    const cJSON *pod = p->json, *init = json_path(pod, "spec.initContainers");
+    const char *phase = pod_phase(pod);
+    bool is_ready = pod_ready(pod);
+    return (struct ranked_pod){
+        pod,
+        {*json_str_or(pod, "spec.nodeName", "") != 0,
+         strcmp(phase, "Running") == 0 ? 2 : strcmp(phase, "Unknown") == 0, is_ready,
+         is_ready ? -json_time(condition_of(pod, "Ready"), "lastTransitionTime", INT64_MAX) : 0,
+         -most_restarts(json_path(pod, "status.containerStatuses"), NULL),
+         init ? -most_restarts(json_path(pod, "status.initContainerStatuses"), init) : 0,
+         -meta_created(pod), p->index}};
+}
+
+static int by_keys(const void *a, const void *b)
+{
+    const struct ranked_pod *x = a, *y = b;
+    for (size_t i = 0; i < ARRAY_LEN(x->keys); i++)
+        if (x->keys[i] != y->keys[i])
+            return x->keys[i] < y->keys[i] ? -1 : 1;
+    return 0;
+}
+
+size_t job_surplus_pods(const struct job_state *s, int64_t at_least, const cJSON **out)
 {
     if (at_least <= 0 && !(s->indexed && indexes_clash(s)))
         return 0;
@@ -47,8 +91,8 @@ size_t job_surplus_pods(const struct job_state *s, int64_t at_least, int64_t now
     size_t active = 0, n = 0;
     for (size_t i = 0; i < s->count; i++)
         if (s->pods[i].active)
-            ranked[active++].pod = s->pods[i].json;
-    rank_pods_for_deletion(ranked, active, now);
+            ranked[active++] = rank_pod(&s->pods[i]);
+    array_sort(ranked, active, sizeof(*ranked), by_keys);
     /* From the one that it would cost most to lose: the first of an index keeps it. */
     cleanup_indexes struct index_set seen = {0};
     for (size_t i = active; s->indexed && i-- > 0;) {

@@ -7,8 +7,7 @@ int64_t job_wanted_pods(const struct job_state *s);
 /* The active pods that must go: those that share an index or have none of the Job's and, if these
  * are fewer than at_least, more of them, in the order in which it costs least to lose them. Returns
  * how many; out has room for s->active. */
-size_t job_surplus_pods(const struct job_state *s, int64_t at_least, int64_t now,
-                        const cJSON **out);
+size_t job_surplus_pods(const struct job_state *s, int64_t at_least, const cJSON **out);
 /* The first indexes, at most `most`, that have neither succeeded nor failed nor have a pod. Returns
  * how many. */
 size_t job_pending_indexes(const struct job_state *s, size_t most, int64_t *out);

@@ -395,7 +395,7 @@ START_TEST(pods_wanted_and_too_many)
         read_state(&s, job, cases[i].pods, &pods);
         ck_assert_int_eq(job_wanted_pods(&s), cases[i].wanted);
         const cJSON *surplus[10];
-        ck_assert_int_eq(job_surplus_pods(&s, s.active - cases[i].wanted, NOW, surplus),
+        ck_assert_int_eq(job_surplus_pods(&s, s.active - cases[i].wanted, surplus),
                          cases[i].surplus);
         int64_t indexes[10];
         size_t n = s.indexed ? job_pending_indexes(&s, 10, indexes) : 0;
