@@ -242,33 +242,18 @@ int64_t cron_next(const struct cron_schedule *s, int64_t after)
     }
 }
 
-int64_t cron_last(const struct cron_schedule *s, int64_t since, int64_t now, int64_t most,
-                  int64_t *count)
+int64_t cron_last(const struct cron_schedule *s, int64_t since, int64_t now, int64_t *count)
 {
-    *count = 0;
-    if (s->every) {
-        *count = now > since ? (now - since) / s->every : 0;
-        int64_t last = *count ? since + *count * s->every : 0;
-        *count = *count > most ? most + 1 : *count;
-        return last;
-    }
-    int64_t last = 0;
-    for (int64_t at = cron_next(s, since); at && at <= now; at = cron_next(s, at)) {
+    int64_t first = cron_next(s, since), last = 0;
+    *count = first && first <= now;
+    if (!*count)
+        return 0;
+    int64_t interval = cron_next(s, first) - first;
+    if (interval <= 0 || now < first + interval)
+        return first;
+    *count = (now - first) / interval + 1;
+    for (int64_t at = cron_next(s, first + (*count - 2) * interval); at && at <= now;
+         at = cron_next(s, at))
         last = at;
-        if (++*count > most)
-            break;
-    }
-    /* There may be millions: the last one is looked for from behind. */
-    for (int64_t back = HOUR; last && *count > most; back *= 8) {
-        int64_t from = now - back > last ? now - back : last, at = cron_next(s, from);
-        if (!at || at > now) {
-            if (from == last)
-                break;
-            continue;
-        }
-        for (; at && at <= now; at = cron_next(s, at))
-            last = at;
-        break;
-    }
     return last;
 }

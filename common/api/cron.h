@@ -24,6 +24,7 @@ void cron_clear(struct cron_schedule *s);
  * twice has them twice. 0: there is none within five years. */
 int64_t cron_next(const struct cron_schedule *s, int64_t after);
 /* The last time up to `now`, but after `since` (from which "@every" counts); 0: none. *count gets
- * how many there were in between, or most + 1 when there were more. */
-int64_t cron_last(const struct cron_schedule *s, int64_t since, int64_t now, int64_t most,
-                  int64_t *count);
+ * how many there were. As in Kubernetes, both are estimated from the interval between the first two
+ * times, so the last time of an irregular schedule is not found if it lies further back than two
+ * such intervals or so. */
+int64_t cron_last(const struct cron_schedule *s, int64_t since, int64_t now, int64_t *count);

@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int64_t now = 1700000000 + (int64_t)(size % 64) * 20000003, count;
     int64_t next = cron_next(&schedule, now);
     if (next) {
-        int64_t last = cron_last(&schedule, now, next, 100, &count);
+        int64_t last = cron_last(&schedule, now, next, &count);
         assert(next > now && last == next && count == 1);
     }
     return 0;

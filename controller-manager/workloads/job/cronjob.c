@@ -8,6 +8,7 @@
 #include <time.h>
 #include "common/linux/clock_jump.h"
 #include "common/api/cron.h"
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -53,13 +54,19 @@ static bool read_schedule(const cJSON *spec, struct cron_schedule *out, struct e
     return cron_parse(json_str_or(spec, "schedule", ""), z, out, err);
 }
 
-/* When it started last, or could have for the first time. If the clock has been set back since, the
+/* When it started last, or could have for the first time. */
+static int64_t recorded_start(const cJSON *cronjob)
+{
+    return json_time(cronjob, "status.lastScheduleTime", meta_created(cronjob));
+}
+
+/* The recorded start. If the clock has been set back since, the
  * schedule goes on from now. The status keeps its time until the next start, because it is this
  * clock that may be wrong, and a start must not be repeated when it is corrected. */
 static int64_t last_start(const struct cron_schedule *schedule, const cJSON *cronjob, int64_t now)
 {
     enum { LATE_SECONDS = 30 };
-    int64_t last = json_time(cronjob, "status.lastScheduleTime", meta_created(cronjob));
+    int64_t last = recorded_start(cronjob);
     if (!clock_is_far_ahead(last, now))
         return last;
     int64_t recently = MAX(now - LATE_SECONDS, 1);
@@ -72,7 +79,7 @@ static int64_t next_start_in_ms(const struct cron_schedule *schedule, const cJSO
 {
     int64_t now_ms = time_now_micros() / 1000, count;
     int64_t since = last_start(schedule, cronjob, now);
-    int64_t last = schedule->every ? cron_last(schedule, since, now, MANY_MISSED, &count) : now;
+    int64_t last = schedule->every ? cron_last(schedule, since, now, &count) : now;
     int64_t next = cron_next(schedule, last ? last : since);
     return next ? MAX(next * 1000 + LATER_MS - now_ms, 0) : -1;
 }
@@ -187,14 +194,13 @@ static void keep_history(struct look *x, const char *condition, const char *limi
     cleanup_free const cJSON **over = mem_alloc((x->jobs.count + 1) * sizeof(*over));
     size_t count = 0;
     for (size_t i = 0; i < x->jobs.count; i++)
-        if (condition_is(x->jobs.items[i]->json, condition, "True") &&
-            !meta_deleting(x->jobs.items[i]->json))
+        if (condition_is(x->jobs.items[i]->json, condition, "True"))
             over[count++] = x->jobs.items[i]->json;
     if (!cJSON_IsNumber(most) || (int64_t)count <= json_number_int(most))
         return;
     array_sort_r(over, count, sizeof(*over), by_start, &x->now);
     for (size_t i = 0; i < count - (size_t)json_number_int(most); i++)
-        if (!delete_job(x, over[i], false))
+        if (!meta_deleting(over[i]) && !delete_job(x, over[i], false))
             workqueue_add_after(x->c->queue, x->cronjob->key, RETRY_MS);
 }
 
@@ -214,6 +220,16 @@ static void add_active(struct look *x, const cJSON *job, int64_t start)
     json_map_set_str(x->status, "lastScheduleTime", time_format(start, text));
 }
 
+/* For a Job whose creator did not get to write the status. */
+static void recover_start(struct look *x, const cJSON *job, int64_t start)
+{
+    add_active(x, job, start);
+    tell(x, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+         "Added the start of job %s to the status, which lacked it. Kubernetes 1.34 would leave "
+         "the status as it is, and concurrencyPolicy would not apply to that job.",
+         meta_name(job));
+}
+
 /* 0 for a job that was started by hand. */
 static int64_t scheduled_time(const cJSON *job)
 {
@@ -227,12 +243,12 @@ static void follow_job(struct look *x, const cJSON *job)
     bool known = active_entry(x, "uid", meta_uid(job)) != NULL,
          complete = condition_is(job, "Complete", "True");
     int64_t start = scheduled_time(job);
-    if (!known && !meta_deleting(job) && start <= x->now &&
-        start > json_time(x->status, "lastScheduleTime", 0)) {
-        add_active(x, job, start); /* who made it ended before writing the status */
-    } else if (!known && !job_finished(job) && !meta_deleting(job)) {
+    if (!known && !job_finished(job)) {
         tell(x, "Warning", "UnexpectedJob",
              "Saw a job that the controller did not create or forgot: %s", meta_name(job));
+        if (!meta_deleting(job) && start <= x->now &&
+            start > json_time(x->status, "lastScheduleTime", 0))
+            recover_start(x, job, start);
     } else if (known && job_finished(job)) {
         drop_active(x, meta_uid(job));
         tell(x, "Normal", "SawCompletedJob", "Saw completed job: %s, condition: %s", meta_name(job),
@@ -354,6 +370,13 @@ static bool start_job(struct look *x, int64_t start, struct error **err)
     cleanup_free char *name = mem_printf("%s-%lld", x->cronjob->name, (long long)(start / 60));
     if (active_entry(x, "name", name) || json_time(x->status, "lastScheduleTime", 0) == start)
         return true;
+    /* It may have finished, and even have been deleted by the history limit just now. */
+    for (size_t i = 0; i < x->jobs.count; i++) {
+        if (strcmp(x->jobs.items[i]->name, name) == 0) {
+            recover_start(x, x->jobs.items[i]->json, start);
+            return true;
+        }
+    }
     if (strcmp(policy, "Forbid") == 0 && json_get(x->status, "active")) {
         tell(
             x, "Normal", "JobAlreadyActive",
@@ -405,16 +428,18 @@ static bool follow_schedule(struct look *x, struct error **err)
              text);
         return true;
     }
-    int64_t start = cron_last(&schedule, since, x->now, MANY_MISSED, &missed);
     const cJSON *deadline = json_get(x->spec, "startingDeadlineSeconds");
-    if (deadline && start && start <= x->now - json_number_int(deadline))
-        start = 0;
-    if (deadline && start && since < x->now - json_number_int(deadline))
-        cron_last(&schedule, x->now - json_number_int(deadline), x->now, MANY_MISSED, &missed);
+    if (deadline)
+        since = MAX(since, x->now - json_number_int(deadline));
+    int64_t start = cron_last(&schedule, since, x->now, &missed);
     if (start && missed > MANY_MISSED)
         tell(
             x, "Warning", "TooManyMissedTimes",
             "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew");
+    if (start && clock_is_far_ahead(recorded_start(x->cronjob->json), x->now))
+        tell(x, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+             "Following the schedule although the last start lies in the future. Kubernetes would "
+             "start no Job until that time.");
     if (start && !start_job(x, start, err))
         return false;
     come_again_when_due(x, &schedule);

@@ -205,6 +205,20 @@ START_TEST(a_start_that_was_not_noted_forbids_the_next)
 }
 END_TEST
 
+START_TEST(a_finished_run_that_was_not_noted_is_not_repeated)
+{
+    cleanup_free char *name = name_of_this_year();
+    struct cluster *c =
+        begin(CREATED("2020-05-01T00:00:00Z"), YEARLY ",\"successfulJobsHistoryLimit\":0", "");
+    add_job(c, name, "Complete", "2021-01-01T00:00:00Z");
+    cluster_start(c, "cronjob-controller", NULL);
+    fake_eventually(has_event(c, "DiffersFromKubernetes: Added the start of job"));
+    settle(c);
+    ck_assert_int_eq(cluster_count(c, "batch/v1/jobs", "x"), 0);
+    cluster_free(c);
+}
+END_TEST
+
 START_TEST(old_jobs_go)
 {
     struct cluster *c = begin(
@@ -295,6 +309,7 @@ START_TEST(the_schedule_goes_on_after_the_clock_was_set_back)
     fake_eventually(status_is(c, "lastSuccessfulTime", "2020-01-01T00:00:00Z"));
     fake_eventually(!has_job(c, "future"));
     ck_assert(has_job(c, "recent"));
+    fake_eventually(has_event(c, "DiffersFromKubernetes: Following the schedule"));
     cluster_free(c);
 }
 END_TEST
@@ -321,6 +336,7 @@ int main(void)
     tcase_add_loop_test(t, one_job_whoever_dies_when, 1, 3);
     tcase_add_loop_test(t, a_job_that_still_runs, 0, ARRAY_LEN(policies));
     tcase_add_test(t, a_start_that_was_not_noted_forbids_the_next);
+    tcase_add_test(t, a_finished_run_that_was_not_noted_is_not_repeated);
     tcase_add_test(t, old_jobs_go);
     tcase_add_loop_test(t, what_schedules_do, 0, ARRAY_LEN(schedules));
     tcase_add_test(t, changes_and_seconds);
