@@ -204,6 +204,14 @@ void kube_client_status_error(long http_status, const char *body, size_t len, st
     error_set(err, (int)http_status, intern_reason(NULL, http_status),
               "the server responded with the status code %ld%s%.*s", http_status, shown ? ": " : "", shown,
               shown ? body : "");
+    /* As in client-go, this cause marks a response that was not a Status. */
+    cleanup_json cJSON *details = cJSON_CreateObject();
+    cleanup_free char *text = mem_strndup(shown ? body : "", (size_t)shown);
+    cJSON *cause = cJSON_CreateObject();
+    json_set_str(cause, "reason", "UnexpectedServerResponse");
+    json_set_str(cause, "message", text);
+    cJSON_AddItemToArray(json_ensure_array(details, "causes"), cause);
+    (*err)->details = json_text(details);
 }
 
 bool kube_error_is(const struct error *e, const char *reason)
