@@ -218,7 +218,7 @@ static bool check_requirement(struct requirement *r, struct error **err)
         return false;
     if ((r->op == OP_IN || r->op == OP_NOT_IN) && !r->count) {
         error_set(err, 400, "BadRequest",
-                  "values: Invalid value: []: for 'in', 'notin' operators, values set can't be empty");
+                  "values: Invalid value: null: for 'in', 'notin' operators, values set can't be empty");
         return false;
     }
     if ((r->op == OP_EXISTS || r->op == OP_DOES_NOT_EXIST) && r->count) {
