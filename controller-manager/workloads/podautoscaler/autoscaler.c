@@ -130,12 +130,9 @@ static bool find_pods(struct look *x, struct error **err)
         error_setf(err, "selector is required");
         return false;
     }
-    cleanup_error struct error *e = NULL;
-    struct label_selector *selector = label_selector_parse(text, &e);
-    if (!selector) {
-        error_wrap(&e, "couldn't convert selector into a corresponding internal selector object");
-        return refuse_selector(x, "InvalidSelector", error_message(e), err);
-    }
+    struct label_selector *selector = label_selector_parse(text, err);
+    if (!selector)
+        return false;
     pods_selected(x->s->pods, x->ns, selector, &x->all_pods);
     x->pods.items = mem_alloc((x->all_pods.count + 1) * sizeof(*x->pods.items));
     for (size_t i = 0; i < x->all_pods.count; i++)
@@ -481,7 +478,7 @@ static bool sync_autoscaler(struct controller *c, const char *key, struct error 
         return true;
     }
     cleanup_object struct kube_object *hpa = informer_get(s->autoscalers, key);
-    if (!hpa || meta_deleting(hpa->json)) {
+    if (!hpa) {
         expectations_forget(s->written, key);
         forget_autoscaler(s, key);
         return true;
@@ -511,8 +508,7 @@ static void on_autoscaler(void *userdata, enum informer_event event, const struc
 {
     struct controller *c = userdata;
     if (event == INFORMER_UPDATED &&
-        json_equal(json_get(old->json, "spec"), json_get(new_object->json, "spec")) &&
-        meta_deleting(old->json) == meta_deleting(new_object->json))
+        json_equal(json_get(old->json, "spec"), json_get(new_object->json, "spec")))
         return;
     workqueue_add(c->queue, new_object ? new_object->key : old->key);
 }

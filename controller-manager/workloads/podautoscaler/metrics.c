@@ -10,6 +10,7 @@
 #include "common/api/selector.h"
 #include "common/base/timefmt.h"
 #include "common/base/saturate.h"
+#include "common/base/text.h"
 
 #define CUSTOM   "custom.metrics.k8s.io"
 #define EXTERNAL "external.metrics.k8s.io"
@@ -41,11 +42,49 @@ static bool add_metric_selector(struct buf *path, const char *name, const cJSON 
     return true;
 }
 
-/* The items of an answer; without any there is an error. api: "resource metrics API". */
-static cJSON *get_items(struct kube_client *c, const char *path, const char *api,
-                        struct error **err)
+/* Conditions show errors as client-go words them: it names the request if the server has not
+ * explained the failure. Kubernetes' apiserver does not when an API is missing or unavailable. */
+static void name_request(struct error **err, const char *request)
 {
-    cJSON *answer = kube_get(c, path, err);
+    const struct error *e = *err;
+    cleanup_json cJSON *details =
+        e->details ? json_parse(e->details, strlen(e->details), NULL) : NULL;
+    const cJSON *cause = cJSON_GetArrayItem(json_get(details, "causes"), 0);
+    bool is_plain = same_text(json_str_or(cause, "reason", ""), "UnexpectedServerResponse");
+    struct error *named = NULL;
+    if (e->code == 404 && (is_plain || (details && !details->child)))
+        error_setf(&named, "the server could not find the requested resource (get %s)", request);
+    else if (e->code == 503 && (is_plain || !details))
+        error_setf(&named, "the server is currently unable to handle the request (get %s)",
+                   request);
+    else if (e->code >= 500 && is_plain)
+        error_setf(
+            &named,
+            "an error on the server (\"%s\") has prevented the request from succeeding (get %s)",
+            json_str_or(cause, "message", ""), request);
+    if (named) {
+        error_free(*err);
+        *err = named;
+    }
+}
+
+/* request: "pods.metrics.k8s.io", for errors. */
+static cJSON *get_metrics(struct kube_client *c, const char *path, const char *request,
+                          struct error **err)
+{
+    struct error *e = NULL;
+    cJSON *answer = kube_get(c, path, &e);
+    if (!answer) {
+        name_request(&e, request);
+        error_move(err, e);
+    }
+    return answer;
+}
+
+/* Takes an answer, or NULL with its error. No items are an error too. api: "resource metrics API".
+ */
+static cJSON *require_items(cJSON *answer, const char *api, struct error **err)
+{
     if (!answer) {
         error_wrap(err, "unable to fetch metrics from %s", api);
         return NULL;
@@ -98,7 +137,8 @@ bool metrics_of_resource(struct kube_client *c, const char *ns, const char *sele
     cleanup_buf struct buf path = {0};
     kube_path(&path, "metrics.k8s.io/v1beta1", "pods", ns, NULL, NULL);
     add_query(&path, "labelSelector", selector);
-    cleanup_json cJSON *answer = get_items(c, buf_str(&path), "resource metrics API", err);
+    cleanup_json cJSON *answer = require_items(
+        get_metrics(c, buf_str(&path), "pods.metrics.k8s.io", err), "resource metrics API", err);
     const cJSON *item;
     int64_t sum;
     cJSON_ArrayForEach (item, json_get(answer, "items")) {
@@ -130,26 +170,32 @@ static bool begin_custom_path(struct kube_client *c, const char *ns, struct buf 
     return true;
 }
 
-static cJSON *get_custom(struct kube_client *c, const char *ns, const char *of,
-                         const char *selector, const cJSON *metric, struct error **err)
+/* resource: NULL for the namespace itself. */
+static cJSON *get_custom(struct kube_client *c, const char *ns, const char *resource,
+                         const char *name, const char *selector, const cJSON *metric,
+                         struct error **err)
 {
     cleanup_buf struct buf path = {0};
-    if (!begin_custom_path(c, ns, &path, err)) {
-        error_wrap(err, "unable to fetch metrics from custom metrics API");
+    if (!begin_custom_path(c, ns, &path, err))
         return NULL;
-    }
-    buf_printf(&path, "%s/", of);
+    cleanup_free char *request = mem_printf("%s." CUSTOM " %s", resource ? resource : "metrics",
+                                            resource ? name : json_str_or(metric, "name", ""));
+    if (resource)
+        buf_printf(&path, "%s/%s/", resource, name);
+    else
+        buf_adds(&path, "metrics/");
     buf_add_urlencoded(&path, json_str_or(metric, "name", ""));
     add_query(&path, "labelSelector", selector);
     if (!add_metric_selector(&path, "metricLabelSelector", metric, err))
         return NULL;
-    return get_items(c, buf_str(&path), "custom metrics API", err);
+    return get_metrics(c, buf_str(&path), request, err);
 }
 
 bool metrics_of_pods(struct kube_client *c, const char *ns, const char *selector,
                      const cJSON *metric, struct pod_samples *out, struct error **err)
 {
-    cleanup_json cJSON *answer = get_custom(c, ns, "pods/*", selector, metric, err);
+    cleanup_json cJSON *answer = require_items(
+        get_custom(c, ns, "pods", "*", selector, metric, err), "custom metrics API", err);
     const cJSON *item;
     cJSON_ArrayForEach (item, json_get(answer, "items")) {
         /* v1beta1 says "window", v1beta2 "windowSeconds". */
@@ -164,17 +210,14 @@ bool metrics_of_pods(struct kube_client *c, const char *ns, const char *selector
 bool metric_of_object(struct kube_client *c, const char *ns, const char *resource, const char *name,
                       const cJSON *metric, int64_t *out, struct error **err)
 {
-    cleanup_free char *of = resource ? mem_printf("%s/%s", resource, name) : mem_strdup("metrics");
-    cleanup_json cJSON *answer = get_custom(c, ns, of, NULL, metric, err);
+    cleanup_json cJSON *answer = get_custom(c, ns, resource, name, NULL, metric, err);
     if (!answer)
         return false;
     const cJSON *items = json_get(answer, "items");
     if (cJSON_GetArraySize(items) != 1) {
-        error_setf(err,
-                   "unable to fetch metrics from custom metrics API: the custom metrics API server "
-                   "returned %d results when we asked "
-                   "for exactly one",
-                   cJSON_GetArraySize(items));
+        error_setf(
+            err, "the custom metrics API server returned %d results when we asked for exactly one",
+            cJSON_GetArraySize(items));
         return false;
     }
     *out = quantity_text_milli(json_str(items->child, "value"));
@@ -191,7 +234,9 @@ bool metric_external(struct kube_client *c, const char *ns, const cJSON *metric,
     buf_add_urlencoded(&path, json_str_or(metric, "name", ""));
     if (!add_metric_selector(&path, "labelSelector", metric, err))
         return false;
-    cleanup_json cJSON *answer = get_items(c, buf_str(&path), "external metrics API", err);
+    cleanup_free char *request = mem_printf("%s." EXTERNAL, json_str_or(metric, "name", ""));
+    cleanup_json cJSON *answer =
+        require_items(get_metrics(c, buf_str(&path), request, err), "external metrics API", err);
     const cJSON *item;
     *out = 0;
     cJSON_ArrayForEach (item, json_get(answer, "items")) {

@@ -11,6 +11,8 @@
 #include "common/api/quota.h"
 #include "common/base/timefmt.h"
 #include "common/base/saturate.h"
+#include "common/base/strmap.h"
+#include "common/program/features.h"
 
 /* The arithmetic of autoscaling: measured use over wanted use, times the pods that were measured.
  *
@@ -18,7 +20,8 @@
  * too young for their CPU to mean anything) are left out, and those without a measurement are
  * missing. If the rest asks for more pods, unready and missing ones are taken to use nothing; if it
  * asks for fewer, missing ones are taken to use all they may. The size changes only if the
- * direction is then still the same. */
+ * direction is then still the same. The measurement of an unknown pod is part of an average, but
+ * not of a utilization, which would need its request. */
 
 void pod_samples_add(struct pod_samples *s, const char *pod, int64_t value, int64_t time_us,
                      int64_t window_us)
@@ -49,7 +52,7 @@ static const struct pod_sample *sample_of(const struct pod_samples *sorted, cons
 
 /* --- the pods --- */
 
-enum pod_group { POD_READY, POD_UNREADY, POD_MISSING, POD_IGNORED };
+enum pod_group { POD_READY, POD_UNREADY, POD_MISSING, POD_UNKNOWN, POD_IGNORED };
 
 struct counted_pod {
     enum pod_group group;
@@ -144,9 +147,10 @@ static bool request_of(const struct replica_target *t, const cJSON *pod, int64_t
             found = true;
         }
     }
-    if (t->container && !found)
-        error_setf(err, "container %s not found in Pod %s", t->container, meta_name(pod));
-    return found || !t->container;
+    if (found || !t->container || !version_reached(35))
+        return true;
+    error_setf(err, "container %s not found in Pod %s", t->container, meta_name(pod));
+    return false;
 }
 
 /* --- the ratio --- */
@@ -167,11 +171,11 @@ static void use_add(struct use *u, const struct counted_pod *p)
 static bool use_ratio(const struct use *u, const struct replica_target *t, double *ratio,
                       struct replica_answer *out, struct error **err)
 {
-    struct replica_answer a = {.average = u->total / u->count};
     if (t->utilization && !u->requests) {
         error_setf(err, "no metrics returned matched known pods");
         return false;
     }
+    struct replica_answer a = {.average = u->total / u->count};
     if (t->utilization)
         a.utilization = saturate((__int128)u->total * 100 / u->requests);
     *ratio = (double)(t->utilization ? a.utilization : a.average) / (double)t->wanted;
@@ -207,10 +211,10 @@ static bool replicas_from_usage(const struct replica_question *q, const struct r
     size_t in_group[POD_IGNORED + 1] = {0};
     for (size_t i = 0; i < count; i++) {
         in_group[pods[i].group]++;
-        if (pods[i].group == POD_READY)
+        if (pods[i].group == POD_READY || (pods[i].group == POD_UNKNOWN && !t->utilization))
             use_add(&use, &pods[i]);
     }
-    if (!use.count) {
+    if (!use.count && !in_group[POD_UNKNOWN]) {
         error_setf(err, "did not receive metrics for targeted pods (pods might be unready)");
         return false;
     }
@@ -221,7 +225,7 @@ static bool replicas_from_usage(const struct replica_question *q, const struct r
     bool up = ratio > 1.0, count_unready = up && in_group[POD_UNREADY];
     if (!count_unready && !in_group[POD_MISSING]) {
         if (!is_within(&q->tolerances, ratio))
-            out->replicas = whole_replicas(ratio * (double)use.count);
+            out->replicas = whole_replicas(ratio * (double)in_group[POD_READY]);
         return true;
     }
     for (size_t i = 0; i < count; i++) {
@@ -234,7 +238,8 @@ static bool replicas_from_usage(const struct replica_question *q, const struct r
     }
     if (!use_ratio(&use, t, &careful, NULL, err))
         return false;
-    int64_t replicas = whole_replicas(careful * (double)use.count);
+    int64_t measured = use.count + (t->utilization ? (int64_t)in_group[POD_UNKNOWN] : 0);
+    int64_t replicas = whole_replicas(careful * (double)measured);
     bool turned = (ratio < 1.0 && careful > 1.0) || (ratio > 1.0 && careful < 1.0) ||
                   (careful < 1.0 && replicas > q->current) ||
                   (careful > 1.0 && replicas < q->current);
@@ -257,20 +262,27 @@ bool replicas_for_pods(const struct replica_question *q, const struct replica_ta
     if (!some_pods(pods, err))
         return false;
     array_sort(samples->items, samples->count, sizeof(*samples->items), by_pod);
-    cleanup_free struct counted_pod *counted = mem_alloc(pods->count * sizeof(*counted));
+    cleanup_free struct counted_pod *counted =
+        mem_alloc((pods->count + samples->count) * sizeof(*counted));
+    cleanup_strmap struct strmap known = {0};
     bool ready = false;
     for (size_t i = 0; i < pods->count; i++) {
         const struct pod_sample *s = sample_of(samples, pods->items[i]);
         counted[i].group = group_of(q, target, pods->items[i], s);
         counted[i].value = s ? s->value : 0;
         ready = ready || counted[i].group == POD_READY;
+        strmap_add(&known, meta_name(pods->items[i]));
     }
+    size_t count = pods->count;
+    for (size_t i = 0; i < samples->count; i++)
+        if (strmap_add(&known, samples->items[i].pod))
+            counted[count++] = (struct counted_pod){POD_UNKNOWN, samples->items[i].value, 0};
     /* Without measurements this is said first: that is what somebody looks for who has just started
      * his pods. */
     for (size_t i = 0; ready && target->utilization && i < pods->count; i++)
         if (!request_of(target, pods->items[i], &counted[i].request, err))
             return false;
-    return replicas_from_usage(q, target, counted, pods->count, out, err);
+    return replicas_from_usage(q, target, counted, count, out, err);
 }
 
 bool replicas_for_total(const struct replica_question *q, int64_t value, int64_t wanted,

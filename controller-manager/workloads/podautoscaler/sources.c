@@ -98,9 +98,14 @@ static bool ask_pods(const struct metric_look *look, const cJSON *source, cJSON 
 
 /* --- Object and External: one value for all pods --- */
 
-static bool has_value_target(const cJSON *source, const char *of, struct error **err)
+/* A target has either a value for all pods or one for each. */
+struct value_target {
+    const char *all, *each;
+};
+
+static bool has_value(struct value_target target, const char *of, struct error **err)
 {
-    if (json_str(source, "target.averageValue") || json_str(source, "target.value"))
+    if (target.all || target.each)
         return true;
     error_setf(
         err, "invalid %s metric source: neither a value target nor an average value target was set",
@@ -108,11 +113,11 @@ static bool has_value_target(const cJSON *source, const char *of, struct error *
     return false;
 }
 
-static bool judge_value(const struct metric_look *look, const cJSON *source, int64_t value,
-                        cJSON *status, struct metric_answer *out, struct error **err)
+static bool judge_value(const struct metric_look *look, const cJSON *source,
+                        struct value_target target, int64_t value, cJSON *status,
+                        struct metric_answer *out, struct error **err)
 {
-    const char *each = json_str(source, "target.averageValue"),
-               *all = json_str(source, "target.value");
+    const char *each = target.each, *all = target.all;
     struct replica_answer a;
     if (each)
         replicas_for_share(&look->question, value, quantity_text_milli(each),
@@ -174,8 +179,11 @@ static bool described_resource(const struct metric_look *look, const cJSON *obje
     *out = NULL;
     if (!strcmp(kind, "Namespace") && !slash)
         return true;
-    if (!kind_find(look->kinds, api_version, kind, &version, &resource, err))
+    if (!kind_find(look->kinds, api_version, kind, &version, &resource, err)) {
+        error_wrap(err, "unable to map kind %s%s%.*s to resource", kind, slash ? "." : "",
+                   slash ? (int)(slash - api_version) : 0, api_version);
         return false;
+    }
     *out = slash ? mem_printf("%s.%.*s", resource, (int)(slash - api_version), api_version)
                  : mem_strdup(resource);
     return true;
@@ -189,17 +197,25 @@ static bool ask_object(const struct metric_look *look, const cJSON *source, cJSO
                *kind = json_str_or(object, "kind", "");
     cleanup_free char *resource = NULL;
     int64_t value;
-    if (!has_value_target(source, "object", err))
+    const char *type = json_str_or(source, "target.type", "");
+    const struct value_target target = {
+        .all = !strcmp(type, "Value") ? json_str(source, "target.value") : NULL,
+        .each = !strcmp(type, "AverageValue") ? json_str(source, "target.averageValue") : NULL};
+    if (!has_value(target, "object", err))
         return false;
-    if (!described_resource(look, object, &resource, err) ||
-        !metric_of_object(look->client, look->ns, resource, of, metric, &value, err)) {
-        error_wrap(err, "unable to get metric %s on %s %s/%s", name, kind, look->ns, of);
+    cleanup_error struct error *e = NULL;
+    if (!described_resource(look, object, &resource, &e) ||
+        !metric_of_object(look->client, look->ns, resource, of, metric, &value, &e)) {
+        /* The odd order is Kubernetes'. */
+        error_setf(
+            err,
+            "unable to get metric %s: %s on %s %s/unable to fetch metrics from custom metrics API: %s",
+            name, kind, look->ns, of, error_message(e));
         return false;
     }
-    if (!judge_value(look, source, value, status, out, err))
+    if (!judge_value(look, source, target, value, status, out, err))
         return false;
-    out->metric = json_str(source, "target.averageValue") ? external_name(metric)
-                                                          : mem_printf("%s metric %s", kind, name);
+    out->metric = target.each ? external_name(metric) : mem_printf("%s metric %s", kind, name);
     return true;
 }
 
@@ -208,7 +224,9 @@ static bool ask_external(const struct metric_look *look, const cJSON *source, cJ
 {
     const cJSON *metric = json_get(source, "metric");
     int64_t value;
-    if (!has_value_target(source, "external", err))
+    const struct value_target target = {json_str(source, "target.value"),
+                                        json_str(source, "target.averageValue")};
+    if (!has_value(target, "external", err))
         return false;
     if (!metric_external(look->client, look->ns, metric, &value, err)) {
         cleanup_free char *selector = selector_text(json_get(metric, "selector"));
@@ -216,7 +234,7 @@ static bool ask_external(const struct metric_look *look, const cJSON *source, cJ
                    json_str_or(metric, "name", ""), selector);
         return false;
     }
-    if (!judge_value(look, source, value, status, out, err))
+    if (!judge_value(look, source, target, value, status, out, err))
         return false;
     out->metric = external_name(metric);
     return true;
@@ -249,6 +267,15 @@ static const struct source_type *type_of(const cJSON *spec)
     return NULL;
 }
 
+static bool check_metric_selector(const cJSON *source, struct error **err)
+{
+    struct label_selector *selector =
+        label_selector_from_json(json_path(source, "metric.selector"), err);
+    bool is_valid = selector != NULL;
+    label_selector_free(selector);
+    return is_valid;
+}
+
 bool metric_ask(const struct metric_look *look, const cJSON *spec, cJSON *status,
                 struct metric_answer *out, const char **reason, struct error **err)
 {
@@ -260,7 +287,8 @@ bool metric_ask(const struct metric_look *look, const cJSON *spec, cJSON *status
         return false;
     }
     cleanup_json cJSON *current = cJSON_CreateObject();
-    if (!t->ask(look, json_get(spec, t->member), current, out, err)) {
+    const cJSON *source = json_get(spec, t->member);
+    if (!check_metric_selector(source, err) || !t->ask(look, source, current, out, err)) {
         *reason = t->failed;
         return false;
     }

@@ -1,6 +1,7 @@
 #include "controller-manager/workloads/podautoscaler/target.h"
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/selector.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
@@ -55,6 +56,20 @@ static void look_at_scale(struct scale_target *t, cJSON *scale)
     t->selector = json_str_or(scale, "status.selector", "");
 }
 
+/* Kubernetes' client of the subresource refuses a scale with a malformed selector. */
+static bool check_selector(const char *text, struct error **err)
+{
+    struct label_selector *selector = label_selector_parse(text, err);
+    bool is_valid = selector != NULL;
+    label_selector_free(selector);
+    if (!is_valid)
+        error_wrap(
+            err,
+            "received an object from a /scale endpoint which was not convertible to autoscaling Scale: failed to parse target selector: couldn't parse the selector string \"%s\"",
+            text);
+    return is_valid;
+}
+
 bool scale_target_read(struct kind_finder *f, const char *ns, const cJSON *reference,
                        struct scale_target *out, struct error **err)
 {
@@ -68,7 +83,7 @@ bool scale_target_read(struct kind_finder *f, const char *ns, const cJSON *refer
     cleanup_error struct error *e = NULL;
     look_at_scale(out, kube_get(f->client, out->path, &e));
     if (out->scale)
-        return true;
+        return check_selector(out->selector, err);
     if (kube_error_is(e, "NotFound") && !names_object(e)) { /* this version is served no more */
         pthread_mutex_lock(&f->lock);
         f->known.asked_ms = 0;
