@@ -4,12 +4,13 @@
 #include "common/base/text.h"
 #include "controller-manager/framework/objects.h"
 
-#define FOLLOWED_CONDITIONS "Ready,DisruptionTarget"
+#define FOLLOWED_CONDITIONS "Ready,DisruptionTarget,PodResizePending"
 
 #define CONTAINER(list) list ".name " list ".ports " list ".resources " list ".restartPolicy "
 #define CONTAINER_STATUS(list)                                                                     \
     list ".name " list ".restartCount " list ".state.terminated.exitCode " list                    \
-         ".state.terminated.finishedAt " list ".state.waiting.reason "
+         ".state.terminated.finishedAt " list ".state.waiting.reason " list ".resources " list     \
+         ".allocatedResources "
 
 // clang-format off
 static const char pod_fields[] =
