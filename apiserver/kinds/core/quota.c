@@ -18,11 +18,15 @@ static bool is_object_count(const char *s)
     return !strncmp(s, "count/", 6) || !strncmp(s, "requests.", 9);
 }
 
+static bool is_huge_pages(const char *s)
+{
+    return text_after(s, "hugepages-") || text_after(s, "requests.hugepages-");
+}
+
 static const char *standard_resource(const char *s, const char *standard, const char *otherwise)
 {
     const char *why = name_qualified(s);
-    return why || strchr(s, '/') || one_of(s, standard) || strstr(s, "hugepages-") ? why
-                                                                                   : otherwise;
+    return why || strchr(s, '/') || one_of(s, standard) || is_huge_pages(s) ? why : otherwise;
 }
 
 #define CONTAINER_RESOURCES "cpu,memory,ephemeral-storage"
@@ -149,9 +153,8 @@ void check_limits(const cJSON *item, const struct field_path *p, struct field_er
 static bool scope_allows_resource(const char *scope, const char *resource)
 {
     static const char compute[] =
-        "pods,cpu,memory,ephemeral-storage,requests.cpu,requests.memory,requests.ephemeral-storage,"
-        "limits.cpu,limits.memory,limits.ephemeral-storage";
-    if (!one_of(resource, QUOTA_RESOURCES) || !one_of(scope, SCOPES))
+        "pods,cpu,memory,requests.cpu,requests.memory,limits.cpu,limits.memory";
+    if (!(one_of(resource, QUOTA_RESOURCES) || is_huge_pages(resource)) || !one_of(scope, SCOPES))
         return true;
     if (!strcmp(scope, "BestEffort"))
         return !strcmp(resource, "pods");
