@@ -26,8 +26,8 @@ static const struct link {
     {LIMIT_POD_HARD_ANTI_AFFINITY_TOPOLOGY, CREATE | UPDATE, NULL, anti_affinity_topology_validate,
      "pods"},
     {LIMIT_RANGER, CREATE, limit_ranger_mutate, limit_ranger_validate, "pods"},
-    {LIMIT_RANGER, CREATE | UPDATE, NULL, limit_ranger_validate,
-     "persistentvolumeclaims,pods/resize"},
+    {LIMIT_RANGER, UPDATE, limit_ranger_mutate, limit_ranger_validate, "pods/resize"},
+    {LIMIT_RANGER, CREATE | UPDATE, NULL, limit_ranger_validate, "persistentvolumeclaims"},
     {SERVICE_ACCOUNT, CREATE, service_account_mutate, NULL, "pods"},
     {NODE_RESTRICTION, CREATE | UPDATE | DELETE, node_restriction_mutate, NULL, NULL},
     {TAINT_NODES_BY_CONDITION, CREATE, taint_new_nodes_mutate, NULL, "nodes"},
@@ -75,7 +75,7 @@ static const struct link {
     {VALIDATING_ADMISSION_WEBHOOK, ALL, NULL, validating_webhooks_validate, NULL},
     {RESOURCE_QUOTA, CREATE, NULL, resource_quota_validate, "*"},
     {RESOURCE_QUOTA, UPDATE, NULL, resource_quota_validate,
-     "services,persistentvolumeclaims,pods/resize"},
+     "services,persistentvolumeclaims,persistentvolumeclaims/status,pods,pods/resize"},
     {ALWAYS_DENY, ALL, always_deny, NULL, NULL},
 };
 

@@ -1,12 +1,13 @@
 /* LimitRanger: gives containers the default requests and limits of their namespace's LimitRanges,
- * then checks containers, pods and PersistentVolumeClaims against minimum, maximum and ratio. All
- * violations are reported in one refusal.
+ * then checks containers, pods and PersistentVolumeClaims against minimum, maximum and ratio. A
+ * refusal reports all violations of the first range that has any.
  * https://kubernetes.io/docs/concepts/policy/limit-range/ */
 #include <string.h>
 #include "apiserver/admission/builtin.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
+#include "common/base/strmap.h"
 #include "common/api/quantity.h"
 #include "common/api/quota.h"
 #include "common/base/text.h"
@@ -18,7 +19,7 @@ struct ranger {
     const cJSON *object; /* to judge */
     bool claim;          /* a PersistentVolumeClaim */
     struct buf set, wrong;
-    size_t wrong_count;
+    struct strmap violations; /* the texts in `wrong` */
 };
 
 /* --- defaults --- */
@@ -74,20 +75,26 @@ static bool apply_range_defaults(void *ctx, const cJSON *range)
         fill_containers(r, "spec.containers", "container", limit);
         fill_containers(r, "spec.initContainers", "init container", limit);
     }
+    if (r->set.len) {
+        cleanup_free char *text = mem_printf("LimitRanger plugin set: %s", buf_str(&r->set));
+        json_map_set_str(json_ensure_object(r->pod, "metadata.annotations"), ANNOTATION, text);
+    }
+    buf_free(&r->set);
     return true;
+}
+
+/* Its finalizers must be removable whatever the ranges say. */
+static bool is_terminating(const struct admission_request *a)
+{
+    return json_path(a->old, "metadata.deletionTimestamp") != NULL;
 }
 
 bool limit_ranger_mutate(struct admission_request *a, struct error **err)
 {
     (void)err;
-    cJSON *pod = a->object;
-    struct ranger r = {.pod = pod};
-    admission_each(a->storage, "", "limitranges", a->ns, apply_range_defaults, &r);
-    if (r.set.len) {
-        cleanup_free char *text = mem_printf("LimitRanger plugin set: %s", buf_str(&r.set));
-        json_map_set_str(json_ensure_object(pod, "metadata.annotations"), ANNOTATION, text);
-    }
-    buf_free(&r.set);
+    struct ranger r = {.pod = a->object};
+    if (!is_terminating(a))
+        admission_each(a->storage, "", "limitranges", a->ns, apply_range_defaults, &r);
     return true;
 }
 
@@ -96,7 +103,8 @@ bool limit_ranger_mutate(struct admission_request *a, struct error **err)
 static void add_violation(struct ranger *r, char *text_taken)
 {
     cleanup_free char *text = text_taken;
-    buf_printf(&r->wrong, "%s%s", r->wrong_count++ ? ", " : "", text);
+    if (strmap_add(&r->violations, text))
+        buf_printf(&r->wrong, "%s%s", r->wrong.len ? ", " : "", text);
 }
 
 static const char *format_amount(struct quantity q, char buffer[QUANTITY_TEXT_MAX])
@@ -139,7 +147,11 @@ static void check_max(struct ranger *r, const char *type, const char *name, stru
             return;
         }
     }
-    if (quota_amount(requests, name, &q) && q.nano > max.nano)
+    bool has_request = quota_amount(requests, name, &q);
+    if (r->claim && !has_request)
+        add_violation(r, mem_printf("maximum %s usage per %s is %s.  No request is specified", name,
+                                    type, a));
+    if (has_request && q.nano > max.nano)
         add_violation(r, mem_printf("maximum %s usage per %s is %s, but request is %s", name, type,
                                     a, format_amount(q, b)));
 }
@@ -174,6 +186,8 @@ static void check_limit(struct ranger *r, const char *type, const cJSON *limit,
         check_min(r, type, m->string, q, requests, limits);
     cJSON_ArrayForEach(m, json_get(limit, "max")) if (quota_amount(json_get(limit, "max"), m->string, &q))
         check_max(r, type, m->string, q, requests, limits);
+    if (r->claim)
+        return;
     cJSON_ArrayForEach(
         m,
         json_get(limit, "maxLimitRequestRatio")) if (quota_amount(json_get(limit, "maxLimitRequestRatio"),
@@ -203,24 +217,26 @@ static bool check_range(void *ctx, const cJSON *range)
             check_containers(r, "spec.containers", limit);
             check_containers(r, "spec.initContainers", limit);
         } else if (!strcmp(type, "Pod")) {
-            cleanup_json cJSON *requests = quota_pod_amounts(r->object, "requests"),
-                               *limits = quota_pod_amounts(r->object, "limits");
+            cleanup_json cJSON *requests = quota_pod_amounts_without_overhead(r->object, "requests"),
+                               *limits = quota_pod_amounts_without_overhead(r->object, "limits");
             check_limit(r, type, limit, requests, limits);
         }
     }
-    return true;
+    return !r->violations.count;
 }
 
 bool limit_ranger_validate(struct admission_request *a, struct error **err)
 {
     const cJSON *object = a->object;
     struct ranger r = {.object = object, .claim = !resource_is_pod(a->r)};
-    admission_each(a->storage, "", "limitranges", a->ns, check_range, &r);
-    if (r.wrong_count) {
-        cleanup_free char *why = r.wrong_count > 1 ? mem_printf("[%s]", buf_str(&r.wrong))
-                                                   : mem_strdup(buf_str(&r.wrong));
+    if (!is_terminating(a))
+        admission_each(a->storage, "", "limitranges", a->ns, check_range, &r);
+    size_t count = r.violations.count;
+    if (count) {
+        cleanup_free char *why = mem_printf(count > 1 ? "[%s]" : "%s", buf_str(&r.wrong));
         admission_refuse(a, why, err);
     }
     buf_free(&r.wrong);
-    return r.wrong_count == 0;
+    strmap_clear(&r.violations, NULL);
+    return count == 0;
 }

@@ -8,13 +8,15 @@
 #include "common/base/sort.h"
 #include "common/api/quantity.h"
 #include "common/api/quota.h"
+#include "common/api/quota_usage.h"
 #include "common/base/text.h"
 
 struct asked {
     const struct admission_request *request;
     const cJSON *object, *old;
-    cJSON *delta; /* what it takes: names and quantities; NULL: no quota has asked yet */
-    cJSON *names; /* of the quotas that have a say */
+    cJSON *usage;       /* of the object: names and quantities; NULL: no quota has asked yet */
+    cJSON *charges;     /* the name of each quota that has a say -> what is taken from it */
+    const cJSON *delta; /* the charge of the quota at hand */
     struct error *error;
     bool back; /* give back rather than take */
 };
@@ -34,11 +36,24 @@ static void add_values(struct buf *b, const char **names, size_t n, const cJSON 
     }
 }
 
+static void add_sorted(struct buf *b, const char **names, size_t n)
+{
+    array_sort(names, n, sizeof *names, text_compare);
+    for (size_t i = 0; i < n; i++)
+        buf_printf(b, "%s%s", i ? "," : "", names[i]);
+}
+
 static bool refuse(struct asked *a, char *why_taken, struct error **err)
 {
     admission_refuse(a->request, why_taken, err);
     free(why_taken);
     return false;
+}
+
+/* A status reports what has happened, so it is charged but never refused. */
+static bool is_status(const struct asked *a)
+{
+    return admission_concerns(a->request, "persistentvolumeclaims/status");
 }
 
 static bool has_room(struct asked *a, const cJSON *quota, struct error **err)
@@ -55,7 +70,7 @@ static bool has_room(struct asked *a, const cJSON *quota, struct error **err)
             nano_of(used, d->string) + more > nano_of(hard, d->string))
             over[n++] = d->string;
     }
-    if (!n)
+    if (!n || is_status(a))
         return true;
     array_sort(over, n, sizeof *over, text_compare);
     struct buf b = {0};
@@ -83,23 +98,26 @@ static bool says_enough(struct asked *a, const cJSON *quota, struct error **err)
     };
     static const char *const containers[] = {"spec.initContainers", "spec.containers"};
     cleanup_buf struct buf missing = {0};
+    if (cJSON_GetArraySize(json_path(a->object, "spec.resources.requests")) ||
+        cJSON_GetArraySize(json_path(a->object, "spec.resources.limits")))
+        return true;
     const cJSON *hard = json_path(quota, "status.hard"), *c;
     for (size_t i = 0; i < ARRAY_LEN(needs); i++) {
-        bool first = true;
-        if (!json_get(hard, needs[i].name) ||
-            json_get(json_get(json_path(a->object, "spec.resources"), needs[i].list),
-                     needs[i].member))
+        if (!json_get(hard, needs[i].name))
             continue;
+        cleanup_free const char **names = NULL;
+        size_t n = 0;
         for (size_t k = 0; k < ARRAY_LEN(containers); k++)
             cJSON_ArrayForEach(c, json_path(a->object, containers[k]))
             {
                 if (json_get(json_get(json_get(c, "resources"), needs[i].list), needs[i].member))
                     continue;
-                if (first)
-                    buf_printf(&missing, "%s%s for: ", missing.len ? "; " : "", needs[i].name);
-                buf_printf(&missing, "%s%s", first ? "" : ",", json_str_or(c, "name", ""));
-                first = false;
+                ARRAY_GROW(names, n);
+                names[n++] = json_str_or(c, "name", "");
             }
+        if (n)
+            buf_printf(&missing, "%s%s for: ", missing.len ? "; " : "", needs[i].name);
+        add_sorted(&missing, names, n);
     }
     if (!missing.len)
         return true;
@@ -109,43 +127,72 @@ static bool says_enough(struct asked *a, const cJSON *quota, struct error **err)
                   err);
 }
 
-static bool quota_applies(const struct asked *a, const cJSON *quota)
-{
-    const cJSON *d;
-    if (!quota_in_scope(quota, a->request->r->group, a->request->r->plural, a->object))
-        return false;
-    cJSON_ArrayForEach(
-        d, a->delta) if (nano_of(a->delta, d->string) != 0 &&
-                         json_get(json_path(quota, "status.hard"), d->string)) return true;
-    return false;
-}
-
-static void compute_usage(struct asked *a)
+/* The controller must have counted all that this kind of object can use. */
+static bool is_usage_known(struct asked *a, const cJSON *quota, struct error **err)
 {
     const struct resource *r = a->request->r;
-    a->delta = cJSON_CreateObject();
-    a->names = cJSON_CreateArray();
-    quota_add_usage(r->group, r->plural, a->object, a->delta);
-    if (!a->old && admission_concerns(a->request, "resourceclaims.resource.k8s.io"))
-        claim_quota_add_usage(a->request, a->delta);
-    if (a->old) {
+    cleanup_free const char **names = NULL;
+    size_t n = 0;
+    bool is_known = true;
+    const cJSON *hard;
+    cJSON_ArrayForEach(hard, json_path(quota, "status.hard"))
+    {
+        if (!quota_name_applies(hard->string, r->group, r->plural))
+            continue;
+        ARRAY_GROW(names, n);
+        names[n++] = hard->string;
+        is_known = is_known && json_get(json_path(quota, "status.used"), hard->string);
+    }
+    if (is_known || is_status(a))
+        return true;
+    struct buf b = {0};
+    buf_printf(&b, "status unknown for quota: %s, resources: ",
+               json_str_or(quota, "metadata.name", ""));
+    add_sorted(&b, names, n);
+    return refuse(a, buf_take(&b), err);
+}
+
+/* What the request adds to a quota. What it frees is left to the controller, because the write may
+ * still fail. An object that enters the quota's scope is charged in full. */
+static cJSON *charge_for(struct asked *a, const cJSON *quota)
+{
+    const struct resource *r = a->request->r;
+    if (!a->usage) {
+        a->usage = cJSON_CreateObject();
+        quota_add_usage(r->group, r->plural, a->object, a->usage);
+        if (!a->old && admission_concerns(a->request, "resourceclaims.resource.k8s.io"))
+            claim_quota_add_usage(a->request, a->usage);
+    }
+    const cJSON *hard = json_path(quota, "status.hard");
+    cJSON *charge = cJSON_CreateObject();
+    quota_sum(charge, a->usage, hard, false);
+    if (a->old && quota_in_scope(quota, r->group, r->plural, a->old)) {
         cleanup_json cJSON *before = cJSON_CreateObject();
         quota_add_usage(r->group, r->plural, a->old, before);
-        quota_sum(a->delta, before, NULL, true);
+        quota_sum(charge, before, hard, true);
     }
+    for (cJSON *amount = charge->child, *next; amount; amount = next) {
+        next = amount->next;
+        if (quantity_text_milli(amount->valuestring) <= 0)
+            cJSON_Delete(cJSON_DetachItemViaPointer(charge, amount));
+    }
+    return charge;
 }
 
 static bool check_against_quota(void *ctx, const cJSON *quota)
 {
     struct asked *a = ctx;
-    if (!a->delta)
-        compute_usage(a);
-    if (resource_is_pod(a->request->r) && quota_in_scope(quota, "", "pods", a->object) &&
-        !says_enough(a, quota, &a->error))
-        return false;
-    if (!quota_applies(a, quota))
+    const struct resource *r = a->request->r;
+    if (!json_path(quota, "status.hard") || !quota_in_scope(quota, r->group, r->plural, a->object))
         return true;
-    cJSON_AddItemToArray(a->names, cJSON_CreateString(json_str_or(quota, "metadata.name", "")));
+    if ((resource_is_pod(r) && !says_enough(a, quota, &a->error)) ||
+        !is_usage_known(a, quota, &a->error))
+        return false;
+    cJSON *charge = charge_for(a, quota);
+    if (!a->charges)
+        a->charges = cJSON_CreateObject();
+    cJSON_AddItemToObject(a->charges, json_str_or(quota, "metadata.name", ""), charge);
+    a->delta = charge;
     return has_room(a, quota, &a->error);
 }
 
@@ -162,13 +209,16 @@ static cJSON *change_quota_usage(void *userdata, cJSON *current, const struct st
     return quota;
 }
 
-static bool take_from(struct asked *a, const char *name, bool back, struct error **err)
+static bool take_from(struct asked *a, const cJSON *charge, bool back, struct error **err)
 {
+    if (!charge->child)
+        return true;
     struct storage_update u = {.change = change_quota_usage, .userdata = a};
     struct error *why = NULL;
     a->back = back;
+    a->delta = charge;
     stored_unref(storage_update(a->request->storage, resource_find("", "v1", "resourcequotas"),
-                                a->request->ns, name, &u, &why));
+                                a->request->ns, charge->string, &u, &why));
     if (!why || why->code == 404) { /* a quota that has gone limits nothing */
         error_free(why);
         return true;
@@ -180,12 +230,12 @@ static bool take_from(struct asked *a, const char *name, bool back, struct error
 /* From all of them or from none. */
 static bool take_all(struct asked *a, struct error **err)
 {
-    int n = cJSON_GetArraySize(a->names);
+    int n = cJSON_GetArraySize(a->charges);
     for (int i = 0; i < n; i++) {
-        if (take_from(a, cJSON_GetArrayItem(a->names, i)->valuestring, false, err))
+        if (take_from(a, cJSON_GetArrayItem(a->charges, i), false, err))
             continue;
         while (i-- > 0)
-            take_from(a, cJSON_GetArrayItem(a->names, i)->valuestring, true, NULL);
+            take_from(a, cJSON_GetArrayItem(a->charges, i), true, NULL);
         return false;
     }
     return true;
@@ -196,13 +246,17 @@ bool resource_quota_validate(struct admission_request *request, struct error **e
     const struct resource *r = request->r;
     if (!r->namespaced || !resource_stored(r)->storage_prefix || resource_stored(r)->ttl_seconds)
         return true; /* events are not counted */
+    const char *deadline = "spec.activeDeadlineSeconds";
+    if (request->old && admission_concerns(request, "pods") &&
+        !json_path(request->old, deadline) == !json_path(request->object, deadline))
+        return true; /* no other update changes a pod's scopes or usage */
     struct asked a = {.request = request, .object = request->object, .old = request->old};
     bool ok = admission_each(request->storage, "", "resourcequotas", request->ns,
                              check_against_quota, &a);
     if (!ok)
         error_move(err, a.error);
     ok = ok && (request->dry_run || take_all(&a, err));
-    cJSON_Delete(a.delta);
-    cJSON_Delete(a.names);
+    cJSON_Delete(a.usage);
+    cJSON_Delete(a.charges);
     return ok;
 }

@@ -1,5 +1,9 @@
+/* Sorts the pods of a followed namespace into classes, by a text of all fields that their usage and
+ * scopes depend on. The informer's handler moves a changed pod to its new class, and asks for a
+ * recount if the change affects a quota. */
 #include "controller-manager/access/quota_pods.h"
 #include <pthread.h>
+#include "common/api/quota_usage.h"
 #include "common/base/buf.h"
 #include "common/json/json.h"
 #include "common/json/json_shared.h"
@@ -13,12 +17,14 @@ struct pod_class {
 };
 
 struct followed_namespace {
-    struct strmap classes; /* what quota.h reads of a pod, as text -> struct pod_class */
+    struct strmap classes; /* what quota_usage.h reads of a pod, as text -> struct pod_class */
     struct strmap pods;    /* name -> its entry in `classes` */
 };
 
 struct quota_pods {
     struct informer *pods;
+    quota_pods_changed *changed;
+    void *ctx;
     pthread_mutex_t lock;
     struct strmap namespaces; /* name -> struct followed_namespace */
 };
@@ -31,6 +37,18 @@ static void add_field(struct buf *text, const cJSON *object, const char *path)
     buf_addc(text, '\n');
 }
 
+static void describe_statuses(const cJSON *statuses, struct buf *text)
+{
+    const cJSON *status;
+    cJSON_ArrayForEach (status, statuses) {
+        if (!cJSON_GetArraySize(json_get(status, "resources")))
+            continue;
+        add_field(text, status, "name");
+        add_field(text, status, "resources");
+        add_field(text, status, "allocatedResources");
+    }
+}
+
 static void describe_class(const cJSON *pod, struct buf *text)
 {
     static const char *const fields[] = {"resources",
@@ -41,6 +59,11 @@ static void describe_class(const cJSON *pod, struct buf *text)
                                          "affinity.podAntiAffinity"};
     const cJSON *spec = json_get(pod, "spec"), *container;
     buf_addc(text, pod_terminal(pod) ? 't' : 'a');
+    add_field(text, pod, "metadata.deletionTimestamp");
+    add_field(text, pod, "metadata.deletionGracePeriodSeconds");
+    add_field(text, condition_of(pod, "PodResizePending"), "reason");
+    describe_statuses(json_path(pod, "status.containerStatuses"), text);
+    describe_statuses(json_path(pod, "status.initContainerStatuses"), text);
     for (size_t i = 0; i < ARRAY_LEN(fields); i++)
         add_field(text, spec, fields[i]);
     cJSON_ArrayForEach (container, json_get(spec, "containers"))
@@ -83,10 +106,18 @@ static bool add_pod(void *followed, const cJSON *pod, size_t count)
     return false;
 }
 
+static bool changes_usage(const cJSON *old, const cJSON *pod)
+{
+    cleanup_json cJSON *before = cJSON_CreateObject(), *after = cJSON_CreateObject();
+    quota_add_usage("", "pods", old, before);
+    quota_add_usage("", "pods", pod, after);
+    return !json_equal(before, after) || !json_path(old, "spec.activeDeadlineSeconds") !=
+                                             !json_path(pod, "spec.activeDeadlineSeconds");
+}
+
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
                    const struct kube_object *new_object)
 {
-    (void)event;
     struct quota_pods *q = userdata;
     const struct kube_object *pod = new_object ? new_object : old;
     pthread_mutex_lock(&q->lock);
@@ -96,12 +127,16 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
     if (ns && new_object)
         add_pod(ns, new_object->json, 1);
     pthread_mutex_unlock(&q->lock);
+    if (ns && event == INFORMER_UPDATED && changes_usage(old->json, pod->json))
+        q->changed(q->ctx, pod->ns);
 }
 
-struct quota_pods *quota_pods_new(struct informer *pods)
+struct quota_pods *quota_pods_new(struct informer *pods, quota_pods_changed *changed, void *ctx)
 {
     struct quota_pods *q = mem_alloc(sizeof *q);
     q->pods = pods;
+    q->changed = changed;
+    q->ctx = ctx;
     pthread_mutex_init(&q->lock, NULL);
     informer_add_change_handler(pods, on_pod, q);
     return q;

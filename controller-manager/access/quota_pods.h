@@ -4,8 +4,10 @@
 #include "common/client/informer.h"
 
 struct quota_pods;
+/* Called when an update changes the usage or the scopes of a pod in a followed namespace. */
+typedef void quota_pods_changed(void *ctx, const char *ns);
 /* Adds a handler to `pods`. Call it before adding the handler that queues the quotas. */
-struct quota_pods *quota_pods_new(struct informer *pods);
+struct quota_pods *quota_pods_new(struct informer *pods, quota_pods_changed *changed, void *ctx);
 void quota_pods_free(struct quota_pods *q);
 /* Calls fn, under a lock, with one pod of each class and the size of the class. The namespace is
  * followed from the first call until quota_pods_forget(). */
