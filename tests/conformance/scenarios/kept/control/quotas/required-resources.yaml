@@ -1,0 +1,21 @@
+# A pod with any pod-level resource needs none in its containers. Containers that lack one are listed by name.
+steps:
+- {create: {kind: ResourceQuota, name: q, spec: {hard: {cpu: 4, memory: 1Gi}}}}
+- {explain: {create: [{kind: Pod, metadata: {name: a, labels: {app: a}}, spec: {containers: [{name: c, image: 'app:1'}],
+            resources: {requests: {cpu: '1'}}}}, {kind: Pod, metadata: {name: b, labels: {app: a}}, spec: {containers: [
+              {name: z, image: app}, {name: m, image: app}], initContainers: [{name: n, image: app}]}}]}}
+--- # Kubernetes' result, written by `run record`
+- step: 0
+  "ConfigMap/kube-root-ca.crt": {"createdInStep": 0, "data.ca.crt": "<set>"}
+  "Events/$ID-n1": {"Node.RegisteredNode": "Normal"}
+  "Namespace/$ID": {"createdInStep": 0, "metadata.labels.kubernetes.io/metadata.name": "$ID", "spec.finalizers.0": "kubernetes", "status.phase": "Active"}
+  "Node/$ID-n1": {"createdInStep": 0, "metadata.annotations.node.alpha.kubernetes.io/ttl": "<set>", "metadata.annotations.volumes.kubernetes.io/controller-managed-attach-detach": "true", "metadata.labels.kubernetes.io/hostname": "$ID-n1", "metadata.labels.scenario": "$ID", "metadata.labels.topology.kubernetes.io/region": "$ID", "spec": "{}", "status.allocatable.cpu": "64", "status.allocatable.ephemeral-storage": "100Gi", "status.allocatable.memory": "256Gi", "status.allocatable.pods": "110", "status.capacity.cpu": "64", "status.capacity.ephemeral-storage": "100Gi", "status.capacity.memory": "256Gi", "status.capacity.pods": "110", "status.conditions.Ready.reason": "Scenario", "status.conditions.Ready.status": "True"}
+  "ServiceAccount/default": {"createdInStep": 0}
+- step: 1
+  "ResourceQuota/q": {"createdInStep": 1, "spec.hard.cpu": "4", "spec.hard.memory": "1Gi", "status.hard.cpu": "4", "status.hard.memory": "1Gi", "status.used.cpu": "0", "status.used.memory": "0"}
+  "Step": {"result.0": "ok"}
+- step: 2
+  "Events/a": {"Pod.Scheduled": "Normal"}
+  "Pod/a": {"createdInStep": 2, "metadata.generation": 1, "metadata.labels.app": "a", "spec.containers.0.image": "app:1", "spec.containers.0.imagePullPolicy": "IfNotPresent", "spec.containers.0.name": "c", "spec.nodeName": "$ID-n1", "spec.priority": 0, "spec.resources.requests.cpu": "1", "spec.restartPolicy": "Always", "spec.tolerations.0.effect": "NoExecute", "spec.tolerations.0.key": "node.kubernetes.io/not-ready", "spec.tolerations.0.operator": "Exists", "spec.tolerations.0.tolerationSeconds": 300, "spec.tolerations.1.effect": "NoExecute", "spec.tolerations.1.key": "node.kubernetes.io/unreachable", "spec.tolerations.1.operator": "Exists", "spec.tolerations.1.tolerationSeconds": 300, "status.conditions.PodScheduled.status": "True", "status.conditions.Ready.status": "True", "status.phase": "Running", "status.qosClass": "Burstable"}
+  "ResourceQuota/q": {"status.used.cpu": "1"}
+  "Step": {"result.1": "pods \"b\" is forbidden: failed quota: q: must specify cpu for: m,n,z; memory for: m,n,z"}
