@@ -35,7 +35,9 @@ def generate(random):
     for _ in range(random.randint(3, 5)):
         steps.append(random.choice([
             *(fields.patch_step(target, subject) for _ in range(6)), {"kubelets": random.choice(["pause", "once", "resume"])},
-            {"pod": "Pod/*#0", "becomes": random.choice(["unready", "failed", "succeeded", "evicted"])}, {"delete": "Pod/*#0"}]))
+            {"pod": "Pod/*#0", "becomes": random.choice(["unready", "failed", "succeeded", "evicted"])},
+            # A Job's back-off would depend on whether the controller sees the deleted pod before the kubelet has ended it.
+            {"delete": "Pod/*#0"} if subject["kind"] != "Job" else {"kubelets": "resume"}]))
     if random.random() < 0.5:
         steps.append({"delete": target, "policy": random.choice(["Background", "Foreground", "Orphan"])})
     return {"steps": steps}
