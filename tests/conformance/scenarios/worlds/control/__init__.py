@@ -11,6 +11,10 @@ PLAYERS = [importlib.import_module(f"{__name__}.{module.name}").PLAYER for modul
 class Cluster(ControlPlane):
     players = (User, *PLAYERS)
 
+    def flags(self, component):
+        signer = [f"--cluster-signing-cert-file={self.pki}/ca.crt", f"--cluster-signing-key-file={self.pki}/ca.key"]
+        return super().flags(component) + (signer if component == "controller-manager" else [])
+
     def populate(self):
         # The controllers evict nothing while all nodes are down.
         node = {"metadata": {"name": "healthy"}, "spec": {"unschedulable": True},
