@@ -291,6 +291,17 @@ static void check_balancer(const cJSON *spec, const cJSON *old, struct field_err
         field_invalid(e, at, class, "may not change once set");
 }
 
+static void check_topology_mode(const cJSON *annotations, struct field_errors *e)
+{
+    const char *key = "service.kubernetes.io/topology-mode";
+    const char *former_key = "service.kubernetes.io/topology-aware-hints";
+    const char *mode = json_map_str(annotations, key);
+    const char *former_mode = json_map_str(annotations, former_key);
+    if (mode && former_mode && strcmp(mode, former_mode) != 0)
+        field_invalid_str(e, PATH_KEY(PATH_CHILD(PATH_ROOT("metadata"), "annotations"), key), mode,
+                          "must match annotations[%s] when both are specified", former_key);
+}
+
 static void validate_service(const cJSON *object, const cJSON *old, const struct subresource *sub,
                              struct field_errors *e)
 {
@@ -298,6 +309,7 @@ static void validate_service(const cJSON *object, const cJSON *old, const struct
     const cJSON *spec = json_get(object, "spec"), *before = json_get(old, "spec");
     const char *type = text_of(spec, "type");
     bool external = !strcmp(type, "ExternalName");
+    check_topology_mode(json_path(object, "metadata.annotations"), e);
     if (!cJSON_GetArraySize(json_get(spec, "ports")) && !is_headless(spec) && !external)
         field_required(e, PATH_CHILD(SPEC, "ports"), "");
     if (is_headless(spec) && one_of(type, "NodePort,LoadBalancer"))
