@@ -236,10 +236,7 @@ static void set_families(cJSON *service, const cJSON *old)
     cJSON *families = json_ensure_array(service, "spec.ipFamilies");
     const cJSON *ips = json_path(service, "spec.clusterIPs");
     if (!json_path(service, "spec.ipFamilyPolicy"))
-        json_set_str(service, "spec.ipFamilyPolicy",
-                     bare || cJSON_GetArraySize(families) > 1 || cJSON_GetArraySize(ips) > 1
-                         ? "RequireDualStack"
-                         : "SingleStack");
+        json_set_str(service, "spec.ipFamilyPolicy", bare ? "RequireDualStack" : "SingleStack");
     /* Addresses that are asked for tell their families. */
     for (int i = cJSON_GetArraySize(families); i < 2 && i < cJSON_GetArraySize(ips); i++) {
         const char *ip = i < 2 ? text_at(ips, i) : ""; /* more are refused below */
@@ -281,11 +278,11 @@ static bool check_families(const cJSON *service, const cJSON *old, struct error 
     if (!strcmp(policy, "SingleStack") && cJSON_GetArraySize(families) > 1)
         field_invalid_str(
             &errors, policy_path, policy,
-            "must be RequireDualStack or PreferDualStack when multiple 'ipFamilies' are specified");
+            "must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified");
     else if (!strcmp(policy, "SingleStack") && cJSON_GetArraySize(ips) > 1)
         field_invalid_str(
             &errors, policy_path, policy,
-            "must be RequireDualStack or PreferDualStack when multiple 'clusterIPs' are specified");
+            "must be 'RequireDualStack' or 'PreferDualStack' when multiple cluster IPs are specified");
     int i = 0;
     cJSON_ArrayForEach (f, families) {
         const char *family = cJSON_IsString(f) ? f->valuestring : "";
@@ -307,10 +304,34 @@ static bool check_families(const cJSON *service, const cJSON *old, struct error 
         field_invalid(&errors, PATH_CHILD(spec, "clusterIPs"), ips, "may only hold up to 2 values");
     const cJSON *before = json_path(old, "spec.ipFamilies");
     if (old && service_needs_ip(old) && before &&
-        strcmp(text_at(before, 0), text_at(families, 0)) != 0 &&
-        service_headless(old) == service_headless(service))
+        strcmp(text_at(before, 0), text_at(families, 0)) != 0 && !service_headless(old) &&
+        !service_headless(service))
         field_invalid(&errors, PATH_INDEX(PATH_CHILD(spec, "ipFamilies"), 0),
                       cJSON_GetArrayItem(families, 0), "may not change once set");
+    return field_errors_check(&errors, "", "Service", json_str_or(service, "metadata.name", ""),
+                              err);
+}
+
+static bool is_shortened(const cJSON *service, const cJSON *old, const char *path)
+{
+    return cJSON_GetArraySize(json_path(service, path)) == 1 &&
+           cJSON_GetArraySize(json_path(old, path)) > 1;
+}
+
+/* Giving up the second family takes a change of the policy. */
+static bool check_release(const cJSON *service, const cJSON *old, struct error **err)
+{
+    const char *policy = json_str_or(service, "spec.ipFamilyPolicy", "SingleStack");
+    if (!service_needs_ip(service) || !strcmp(policy, "SingleStack"))
+        return true;
+    cleanup_field_errors struct field_errors errors = {0};
+    const struct field_path *path = PATH_CHILD(PATH_ROOT("spec"), "ipFamilyPolicy");
+    if (is_shortened(service, old, "spec.clusterIPs"))
+        field_invalid_str(&errors, path, policy,
+                          "must be 'SingleStack' to release the secondary cluster IP");
+    if (is_shortened(service, old, "spec.ipFamilies"))
+        field_invalid_str(&errors, path, policy,
+                          "must be 'SingleStack' to release the secondary IP family");
     return field_errors_check(&errors, "", "Service", json_str_or(service, "metadata.name", ""),
                               err);
 }
@@ -334,6 +355,8 @@ bool service_prepare(cJSON *service, const cJSON *old, const struct subresource 
                "Cluster,Local")) /* others are refused */
         json_remove(service, "spec.internalTrafficPolicy");
     join_cluster_ips(service, old);
+    if (!check_release(service, old, err))
+        return false;
     set_families(service, old);
     return check_families(service, old, err);
 }

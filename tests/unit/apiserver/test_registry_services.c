@@ -341,10 +341,9 @@ START_TEST(test_dual_stack)
     ck_assert_int_eq(strncmp(json_path(dual, "spec.clusterIPs")->child->next->valuestring, "fd00:96::", 9), 0);
 
     cleanup_json cJSON *asked = prepared(
-        "asked", "{\"clusterIP\":\"fd00:96::5\",\"clusterIPs\":[\"fd00:96::5\",\"10.96.0.5\"]}", NULL, &err);
+        "asked", "{\"ipFamilyPolicy\":\"RequireDualStack\",\"clusterIP\":\"fd00:96::5\",\"clusterIPs\":[\"fd00:96::5\",\"10.96.0.5\"]}", NULL, &err);
     ck_assert_msg(asked != NULL, "%s", error_message(err));
     expect(asked, "spec.ipFamilies", "[\"IPv6\",\"IPv4\"]");
-    expect(asked, "spec.ipFamilyPolicy", "\"RequireDualStack\"");
 
     /* One becomes two, and one again; the first address stays all the while. */
     cleanup_json cJSON *grown = prepared("single", "{\"ipFamilyPolicy\":\"RequireDualStack\"}", single, &err);
@@ -356,7 +355,8 @@ START_TEST(test_dual_stack)
     expect(shrunk, "spec.ipFamilies", "[\"IPv4\"]");
     ck_assert(json_equal(json_path(shrunk, "spec.clusterIPs"), json_path(single, "spec.clusterIPs")));
 
-    expect_error("{\"ipFamilyPolicy\":\"SingleStack\",\"ipFamilies\":[\"IPv4\",\"IPv6\"]}", NULL, "must be RequireDualStack");
+    expect_error("{\"ipFamilyPolicy\":\"SingleStack\",\"ipFamilies\":[\"IPv4\",\"IPv6\"]}", NULL, "must be 'RequireDualStack'");
+    expect_error("{\"ipFamilies\":[\"IPv4\",\"IPv6\"]}", NULL, "must be 'RequireDualStack'");
     expect_error("{\"ipFamilies\":[\"IPv4\",\"IPv4\"]}", NULL, "Duplicate value");
     expect_error("{\"clusterIP\":\"10.96.0.9\",\"clusterIPs\":[\"10.96.0.9\"],\"ipFamilies\":[\"IPv6\"]}", NULL,
                  "expected an IPv6 value as indicated by `ipFamilies[0]`");
