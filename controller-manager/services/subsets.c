@@ -1,4 +1,5 @@
-/* Every address gets the set of its ports, then addresses with equal port sets form one subset. */
+/* Every port gets the set of its addresses, then ports with equal sets form one subset. An address
+ * can therefore be in several subsets. */
 #include "controller-manager/services/subsets.h"
 #include <stdlib.h>
 #include <string.h>
@@ -9,109 +10,87 @@
 #include "common/base/strmap.h"
 #include "controller-manager/framework/objects.h"
 
-struct subset_address {
-    const cJSON *address;
-    const char *ip;
+/* One address at one port. Equal addresses, and equal ports, have the same entry of a map. */
+struct pair {
+    const struct strmap_entry *port, *address;
     bool ready;
-    const cJSON **ports;
-    size_t port_count;
-    char *identity, *port_set;
 };
 
-static int compare_ports(const void *pa, const void *pb)
+static const struct strmap_entry *intern(struct strmap *known, char *key_taken, const cJSON *value)
 {
-    const cJSON *a = *(const cJSON *const *)pa, *b = *(const cJSON *const *)pb;
-    int by_name = strcmp(json_str_or(a, "name", ""), json_str_or(b, "name", ""));
-    if (by_name)
-        return by_name;
-    int64_t na = json_int(a, "port", 0), nb = json_int(b, "port", 0);
-    if (na != nb)
-        return na < nb ? -1 : 1;
-    return strcmp(json_str_or(a, "protocol", ""), json_str_or(b, "protocol", ""));
+    cleanup_free char *key = key_taken;
+    struct strmap_entry *entry = strmap_at(known, key);
+    if (!entry->value)
+        entry->value = (void *)value;
+    return entry;
 }
 
-static int compare_addresses(const void *pa, const void *pb)
+static char *port_key(const cJSON *port)
 {
-    const struct subset_address *a = pa, *b = pb;
-    int c = strcmp(a->port_set, b->port_set);
-    if (!c)
-        c = strcmp(a->ip, b->ip);
-    return c ? c : strcmp(a->identity, b->identity);
+    return mem_printf("%s %lld %s %s", json_str_or(port, "name", ""),
+                      (long long)json_int(port, "port", 0), json_str_or(port, "protocol", ""),
+                      json_str_or(port, "appProtocol", ""));
 }
 
-static bool have_same_ports(const struct subset_address *a, const struct subset_address *b)
+static char *address_key(const cJSON *address)
 {
-    bool same = a->port_count == b->port_count;
-    for (size_t i = 0; same && i < a->port_count; i++)
-        same = json_equal(a->ports[i], b->ports[i]);
-    return same;
+    return mem_printf("%s %s", json_str_or(address, "ip", ""),
+                      json_str_or(address, "targetRef.uid", ""));
+}
+
+static int compare_pairs(const void *left, const void *right)
+{
+    const struct pair *a = left, *b = right;
+    if (a->port != b->port)
+        return strcmp(a->port->key, b->port->key);
+    return a->address != b->address ? strcmp(a->address->key, b->address->key) : a->ready - b->ready;
+}
+
+/* Of equal pairs, one that is not ready is kept. Returns how many are left. */
+static size_t sort_unique(struct pair *pairs, size_t count)
+{
+    size_t kept = 0;
+    array_sort(pairs, count, sizeof(*pairs), compare_pairs);
+    for (size_t i = 0; i < count; i++)
+        if (!kept || pairs[i].port != pairs[kept - 1].port || pairs[i].address != pairs[kept - 1].address)
+            pairs[kept++] = pairs[i];
+    return kept;
+}
+
+/* pairs: those of one port. */
+static void add_port(cJSON *subsets, struct strmap *by_addresses, const struct pair *pairs, size_t count)
+{
+    cleanup_buf struct buf key = {0};
+    for (size_t i = 0; i < count; i++) {
+        buf_adds(&key, pairs[i].address->key);
+        buf_addc(&key, pairs[i].ready ? '+' : '!');
+    }
+    struct strmap_entry *subset = strmap_at(by_addresses, buf_str(&key));
+    if (!subset->value) {
+        cJSON_AddItemToArray(subsets, subset->value = cJSON_CreateObject());
+        for (size_t i = 0; i < count; i++)
+            cJSON_AddItemToArray(
+                json_ensure_array(subset->value, pairs[i].ready ? "addresses" : "notReadyAddresses"),
+                json_dup(pairs[i].address->value));
+    }
+    if (pairs->port->value)
+        cJSON_AddItemToArray(json_ensure_array(subset->value, "ports"), json_dup(pairs->port->value));
 }
 
 cJSON *subsets_pack(const struct subset_entry *entries, size_t count)
 {
-    struct subset_address *addresses = mem_alloc((count + 1) * sizeof(*addresses));
-    size_t n = 0;
-    struct strmap by_identity = {0}; /* -> index + 1 */
-    for (size_t i = 0; i < count; i++) {
-        const struct subset_entry *e = &entries[i];
-        cleanup_free char *identity =
-            mem_printf("%s/%s/%d", json_str_or(e->address, "ip", ""),
-                       json_str_or(e->address, "targetRef.uid", ""), e->ready);
-        size_t at = (size_t)(uintptr_t)strmap_get(&by_identity, identity);
-        if (!at) {
-            addresses[n] = (struct subset_address){
-                .address = e->address, .ip = json_str_or(e->address, "ip", ""), .ready = e->ready,
-                .identity = mem_strdup(identity)};
-            at = ++n;
-            strmap_put(&by_identity, identity, (void *)(uintptr_t)at);
-        }
-        struct subset_address *a = &addresses[at - 1];
-        if (e->port) {
-            ARRAY_GROW(a->ports, a->port_count);
-            a->ports[a->port_count++] = e->port;
-        }
+    cleanup_strmap struct strmap ports = {0}, addresses = {0}, by_addresses = {0};
+    cleanup_free struct pair *pairs = mem_alloc((count + 1) * sizeof(*pairs));
+    for (size_t i = 0; i < count; i++)
+        pairs[i] = (struct pair){intern(&ports, port_key(entries[i].port), entries[i].port),
+                                 intern(&addresses, address_key(entries[i].address), entries[i].address),
+                                 entries[i].ready};
+    count = sort_unique(pairs, count);
+    cJSON *subsets = cJSON_CreateArray();
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        while (end < count && pairs[end].port == pairs[first].port)
+            end++;
+        add_port(subsets, &by_addresses, pairs + first, end - first);
     }
-    strmap_clear(&by_identity, NULL);
-
-    for (size_t i = 0; i < n; i++) {
-        struct subset_address *a = &addresses[i];
-        struct buf b = {0};
-        array_sort(a->ports, a->port_count, sizeof(*a->ports), compare_ports);
-        size_t kept = 0;
-        for (size_t p = 0; p < a->port_count; p++)
-            if (!p || !json_equal(a->ports[p], a->ports[p - 1]))
-                a->ports[kept++] = a->ports[p];
-        a->port_count = kept;
-        if (i && have_same_ports(a, a - 1)) {
-            a->port_set = mem_strdup(a[-1].port_set);
-            continue;
-        }
-        for (size_t p = 0; p < kept; p++) {
-            cleanup_free char *text = json_canonical_text(a->ports[p]);
-            buf_adds(&b, text);
-        }
-        a->port_set = buf_take(&b);
-    }
-    array_sort(addresses, n, sizeof(*addresses), compare_addresses);
-
-    cJSON *subsets = cJSON_CreateArray(), *subset = NULL;
-    for (size_t i = 0; i < n; i++) {
-        struct subset_address *a = &addresses[i];
-        if (!i || strcmp(a->port_set, addresses[i - 1].port_set) != 0) {
-            subset = cJSON_CreateObject();
-            cJSON_AddItemToArray(subsets, subset);
-            for (size_t p = 0; p < a->port_count; p++)
-                cJSON_AddItemToArray(json_ensure_array(subset, "ports"), json_dup(a->ports[p]));
-        }
-        cJSON_AddItemToArray(
-            json_ensure_array(subset, a->ready ? "addresses" : "notReadyAddresses"),
-            json_dup(a->address));
-    }
-    for (size_t i = 0; i < n; i++) {
-        free(addresses[i].ports);
-        free(addresses[i].identity);
-        free(addresses[i].port_set);
-    }
-    free(addresses);
     return subsets;
 }
