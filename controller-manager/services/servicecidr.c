@@ -42,6 +42,17 @@ static bool contains(const cJSON *service_cidr, const struct address *ip)
     return false;
 }
 
+/* Of ranges that are all being deleted, the last one holds the addresses. */
+static bool outlasts(const struct kube_object *other, const struct kube_object *going)
+{
+    if (!meta_deleting(other->json))
+        return true;
+    int64_t later = json_time(other->json, "metadata.deletionTimestamp", 0) -
+                    json_time(going->json, "metadata.deletionTimestamp", 0);
+    return meta_has_finalizer(other->json, FINALIZER) &&
+           (later ? later > 0 : strcmp(other->name, going->name) > 0);
+}
+
 /* Would an address of a Service be without a range if this one went? */
 static bool is_needed(const struct kube_object_list *cidrs,
                       const struct kube_object_list *addresses, const struct kube_object *going)
@@ -53,8 +64,7 @@ static bool is_needed(const struct kube_object_list *cidrs,
             continue;
         bool elsewhere = false;
         for (size_t k = 0; k < cidrs->count && !elsewhere; k++)
-            elsewhere =
-                !meta_deleting(cidrs->items[k]->json) && contains(cidrs->items[k]->json, &ip);
+            elsewhere = outlasts(cidrs->items[k], going) && contains(cidrs->items[k]->json, &ip);
         if (!elsewhere)
             return true;
     }
@@ -241,6 +251,10 @@ static bool remove_orphan(struct controller *c, const struct kube_object *addres
     if (has)
         return true;
     log_info("Removing an IPAddress that no Service uses", "ip", address->name);
+    recorder_event(
+        ((struct service_addresses *)c->state)->recorder, now, "Warning", "IPAddressNotAllocated",
+        "IPAddress: %s for Service %s/%s appears to have leaked: cleaning up", address->name,
+        json_str_or(parent, "namespace", ""), json_str_or(parent, "name", ""));
     return delete_observed(c->client, path, now, (struct deletion){0}, err);
 }
 

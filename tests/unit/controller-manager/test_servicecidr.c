@@ -1,6 +1,6 @@
 /* Ranges and IPAddresses of Services. */
 #include <check.h>
-#include "tests/unit/controller-manager/cluster.h"
+#include "tests/unit/controller-manager/scenario.h"
 #include "tests/unit/suite.h"
 
 #define CIDRS     "networking.k8s.io/v1/servicecidrs"
@@ -65,6 +65,27 @@ START_TEST(a_range_stays_while_it_is_needed)
 }
 END_TEST
 
+START_TEST(of_equal_ranges_the_one_that_was_deleted_last_stays)
+{
+    struct cluster *c = cluster_new();
+    for (int year = 2020; year <= 2021; year++) {
+        cleanup_free char *range =
+            mem_printf("{\"kind\":\"ServiceCIDR\",\"metadata\":{\"name\":\"of-%d\","
+                       "\"deletionTimestamp\":\"%d-01-01T00:00:00Z\","
+                       "\"finalizers\":[\"networking.k8s.io/service-cidr-finalizer\"]},"
+                       "\"spec\":{\"cidrs\":[\"10.98.0.0/24\"]}}",
+                       year, year);
+        cluster_add(c, CIDRS, range);
+    }
+    cluster_add(c, ADDRESSES, ADDRESS("10.98.0.5", LONG_AGO, "x", "web"));
+    cluster_add(c, "v1/services", SERVICE("web", "10.98.0.5"));
+    cluster_start(c, "service-cidr-controller", NULL);
+    fake_eventually(!is_there(c, CIDRS, "of-2020"));
+    fake_eventually(has(c, CIDRS, "of-2021", "status.conditions", "Terminating"));
+    cluster_free(c);
+}
+END_TEST
+
 START_TEST(addresses_are_as_the_services_have_them)
 {
     struct cluster *c = cluster_new();
@@ -81,11 +102,8 @@ START_TEST(addresses_are_as_the_services_have_them)
     fake_eventually(!is_there(c, ADDRESSES, "10.96.0.6"));
     fake_eventually(!is_there(c, ADDRESSES, "10.96.0.7")); /* the Service has another one */
     ck_assert(is_there(c, ADDRESSES, "10.96.0.8"));
-    cleanup_json cJSON *event = NULL;
-    fake_eventually((cJSON_Delete(event), event = cluster_find(c, "v1/events", NULL, NULL)) !=
-                    NULL);
-    ck_assert_str_eq(json_str_or(event, "message", ""),
-                     "Cluster IP [IPv4]: 10.96.0.5 is not allocated; repairing");
+    fake_eventually(has_event(c, "Cluster IP [IPv4]: 10.96.0.5 is not allocated; repairing"));
+    fake_eventually(has_event(c, "IPAddress: 10.96.0.6 for Service x/gone appears to have leaked"));
     ck_assert(kube_delete(c->client, "/apis/networking.k8s.io/v1/ipaddresses/10.96.0.5", NULL, -1,
                           NULL, NULL));
     fake_eventually(is_there(c, ADDRESSES, "10.96.0.5"));
@@ -99,6 +117,7 @@ int main(void)
     TCase *t = tcase_create("controllers");
     tcase_set_timeout(t, 60);
     tcase_add_test(t, a_range_stays_while_it_is_needed);
+    tcase_add_test(t, of_equal_ranges_the_one_that_was_deleted_last_stays);
     tcase_add_test(t, addresses_are_as_the_services_have_them);
     suite_add_tcase(s, t);
     return suite_run(s);
