@@ -4,8 +4,10 @@
  * goes. */
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "controller-manager/framework/claim.h"
 #include "controller-manager/framework/controller.h"
@@ -16,7 +18,8 @@
 #include "controller-manager/services/service_pods.h"
 #include "controller-manager/services/subsets.h"
 
-enum { MAX_ADDRESSES = 1000, STALE_CACHE_RECHECK_MS = 1000 };
+enum { MAX_ADDRESSES = 1000 };
+#define LEFTOVER_PREFIX     "leftover:" /* of keys of a user's Endpoints that existed at the start */
 #define CAPACITY_ANNOTATION "endpoints.kubernetes.io/over-capacity"
 #define MANAGED_BY_LABEL    "endpoints.kubernetes.io/managed-by"
 #define OUR_NAME            "endpoint-controller"
@@ -31,13 +34,13 @@ struct endpoints {
 static cJSON *endpoint_address(const cJSON *pod, const cJSON *service, const char *ip)
 {
     cJSON *a = cJSON_CreateObject();
-    json_map_set_str(a, "ip", ip);
+    char text[ADDRESS_TEXT_MAX];
+    json_map_set_str(a, "ip", canonical_ip(ip, text));
     const char *hostname = pod_endpoint_hostname(pod, service),
                *node = json_str_or(pod, "spec.nodeName", "");
     if (hostname)
         json_map_set_str(a, "hostname", hostname);
-    if (*node)
-        json_map_set_str(a, "nodeName", node);
+    json_map_set_str(a, "nodeName", node); /* refused if it is empty, as in Kubernetes */
     json_map_set(a, "targetRef", pod_target_ref(pod));
     return a;
 }
@@ -179,11 +182,27 @@ static bool changes_are_cut_off(struct endpoints *s, const cJSON *service, const
     return ready > MAX_ADDRESSES;
 }
 
+static bool report_leftover(struct endpoints *s, const char *key)
+{
+    cleanup_object struct kube_object *service = informer_get(s->services, key);
+    cleanup_object struct kube_object *endpoints = service ? NULL : informer_get(s->endpoints, key);
+    if (endpoints)
+        recorder_event(s->recorder, endpoints->json, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                       "Kept these Endpoints, which have no Service. Kubernetes deletes them when "
+                       "its controller-manager starts");
+    return true;
+}
+
 static bool sync_endpoints(struct controller *c, const char *key, struct error **err)
 {
     struct endpoints *s = c->state;
+    if (text_after(key, LEFTOVER_PREFIX))
+        return report_leftover(s, text_after(key, LEFTOVER_PREFIX));
     cleanup_object struct kube_object *service = informer_get(s->services, key);
     if (!service) {
+        /* The cache may still lack Endpoints that have just been created. */
+        if (!service_changes_is_cache_current(&s->changes, key, s->expectations, s->endpoints))
+            return true;
         service_changes_forget(&s->changes, key);
         expectations_forget(s->expectations, key);
         return delete_endpoints(c, key, err);
@@ -192,10 +211,8 @@ static bool sync_endpoints(struct controller *c, const char *key, struct error *
         service_changes_forget(&s->changes, key);
         return true;
     }
-    if (!expectations_met(s->expectations, key, s->endpoints)) {
-        workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS);
+    if (!service_changes_is_cache_current(&s->changes, key, s->expectations, s->endpoints))
         return true;
-    }
     cleanup_service_change struct service_change change = service_changes_take(&s->changes, key);
     cleanup_object struct kube_object *current = informer_get(s->endpoints, key);
     uint64_t service_mark = version_mark(meta_version(service->json));
@@ -255,26 +272,39 @@ static bool sync_endpoints(struct controller *c, const char *key, struct error *
     if (refused_by_namespace_end(e))
         return true;
     if (!kube_error_is(e, "Conflict") && !kube_error_is(e, "AlreadyExists"))
-        recorder_event(s->recorder, service->json, "Warning",
+        recorder_event(s->recorder, object, "Warning",
                        current ? "FailedToUpdateEndpoint" : "FailedToCreateEndpoint",
                        "Failed to %s endpoint %s: %s", current ? "update" : "create for service",
                        key, error_message(e));
     return write_settled(false, &e, NULL, err);
 }
 
-/* What we wrote may have been waited for, and a Service may have gone away while nobody watched. Others
- * may have Endpoints without a Service, or before it. */
+/* Its Service may have gone away while nobody watched. Others may have Endpoints without a Service,
+ * or before it. */
+static void check_at_start(struct controller *c, const struct kube_object *endpoints)
+{
+    const char *by = json_map_str(meta_labels(endpoints->json), MANAGED_BY_LABEL);
+    if (meta_annotation(endpoints->json, LEADER_ANNOTATION))
+        return;
+    cleanup_free char *key = mem_printf("%s%s", by && same_text(by, OUR_NAME) ? "" : LEFTOVER_PREFIX, endpoints->key);
+    workqueue_add(c->queue, key);
+}
+
+/* As in Kubernetes, a user's edit stays until the Service or one of its pods changes. */
 static void on_endpoints(void *userdata, enum informer_event event, const struct kube_object *old,
                          const struct kube_object *new_object)
 {
     struct controller *c = userdata;
     struct endpoints *s = c->state;
-    const struct kube_object *o = new_object ? new_object : old;
-    const char *by = json_map_str(meta_labels(o->json), MANAGED_BY_LABEL);
-    cleanup_object struct kube_object *service = informer_get(s->services, o->key);
-    (void)event;
-    if (service || (by && strcmp(by, OUR_NAME) == 0))
-        workqueue_add(c->queue, o->key);
+    if (event == INFORMER_DELETED) {
+        cleanup_object struct kube_object *service = informer_get(s->services, old->key);
+        if (service)
+            workqueue_add(c->queue, old->key);
+    } else if (!informer_synced(s->endpoints)) {
+        check_at_start(c, new_object);
+    } else {
+        service_changes_postpone(&s->changes, new_object->key);
+    }
 }
 
 static void setup_endpoints(struct controller *c)

@@ -3,7 +3,6 @@
  * queue's keys are Services, and only slices with this controller's managed-by label are
  * touched. */
 #include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
@@ -19,33 +18,30 @@
 #include "controller-manager/services/slices.h"
 #include "controller-manager/services/topology.h"
 
-#define SERVICE_NAME_LABEL "kubernetes.io/service-name"
-#define MANAGED_BY_LABEL   "endpointslice.kubernetes.io/managed-by"
 #define MANAGED_BY         "endpointslice-controller.k8s.io"
-#define HEADLESS_LABEL     "service.kubernetes.io/headless"
 #define ZONE_LABEL         "topology.kubernetes.io/zone"
-enum { STALE_CACHE_RECHECK_MS = 1000 };
+#define HINTS_ENABLED      "Topology Aware Hints has been enabled"
+#define NODES_KEY          "nodes" /* in the queue, beside the Services: the zones have changed */
 
 struct endpointslices {
     struct informer *services, *pods, *nodes, *slices;
     struct recorder *recorder;
     struct expectations *expectations;
     struct service_changes changes;
-    atomic_uint node_changes; /* how often a node has gone or changed its zone */
-    pthread_mutex_t lock;     /* of what follows */
+    pthread_mutex_t lock; /* of what follows */
     struct strmap topology; /* Service and family -> what its last event about topology said */
 };
 
 static bool ours(const cJSON *slice)
 {
-    const char *by = json_map_str(meta_labels(slice), MANAGED_BY_LABEL);
+    const char *by = json_map_str(meta_labels(slice), SLICE_MANAGER_LABEL);
     return by && strcmp(by, MANAGED_BY) == 0;
 }
 
 /* Index "service": "namespace/service" of slices that are ours. */
 static void index_service(const cJSON *slice, void (*add)(void *, const char *), void *ctx)
 {
-    const char *service = json_map_str(meta_labels(slice), SERVICE_NAME_LABEL);
+    const char *service = json_map_str(meta_labels(slice), SLICE_SERVICE_LABEL);
     if (!service || !ours(slice))
         return;
     cleanup_free char *key = mem_printf("%s/%s", meta_ns(slice), service);
@@ -82,7 +78,8 @@ static cJSON *slice_endpoint(const cJSON *service, const cJSON *pod, const cJSON
     bool ready =
         json_bool(service, "spec.publishNotReadyAddresses", false) || (serving && !terminating);
     cJSON *e = cJSON_CreateObject();
-    cJSON_AddItemToArray(json_ensure_array(e, "addresses"), cJSON_CreateString(ip));
+    char text[ADDRESS_TEXT_MAX];
+    json_append_str(json_ensure_array(e, "addresses"), canonical_ip(ip, text));
     json_set_bool(e, "conditions.ready", ready);
     json_set_bool(e, "conditions.serving", serving);
     json_set_bool(e, "conditions.terminating", terminating);
@@ -113,7 +110,7 @@ static size_t wanted_endpoints(struct endpointslices *s, const cJSON *service,
             continue;
         cleanup_object struct kube_object *node =
             *node_name ? informer_get(s->nodes, node_name) : NULL;
-        if (*node_name && !node && !json_bool(service, "spec.publishNotReadyAddresses", false)) {
+        if (!node && !json_bool(service, "spec.publishNotReadyAddresses", false)) {
             *nodes_missing = true;
             continue;
         }
@@ -133,8 +130,8 @@ static cJSON *wanted_labels(const cJSON *service)
     map_remove(labels, HEADLESS_LABEL);
     if (service_headless(service))
         json_map_set_str(labels, HEADLESS_LABEL, "");
-    json_map_set_str(labels, SERVICE_NAME_LABEL, meta_name(service));
-    json_map_set_str(labels, MANAGED_BY_LABEL, MANAGED_BY);
+    json_map_set_str(labels, SLICE_SERVICE_LABEL, meta_name(service));
+    json_map_set_str(labels, SLICE_MANAGER_LABEL, MANAGED_BY);
     return labels;
 }
 
@@ -167,11 +164,13 @@ static void report_topology(struct endpointslices *s, const cJSON *service, cons
                             const char *family, bool wanted, const char *why)
 {
     cleanup_free char *id = mem_printf("%s %s", key, family);
-    const char *now = !wanted ? NULL : why ? why : "Topology Aware Hints has been enabled";
+    const char *now = !wanted ? NULL : why ? why : HINTS_ENABLED;
     pthread_mutex_lock(&s->lock);
     cleanup_free char *old =
         now ? strmap_put(&s->topology, id, mem_strdup(now)) : strmap_remove(&s->topology, id);
     pthread_mutex_unlock(&s->lock);
+    if (!now && old && strcmp(old, HINTS_ENABLED) == 0)
+        now = why = "Topology Aware Hints has been disabled";
     if (now && (!old || strcmp(old, now) != 0))
         recorder_event(s->recorder, service, why ? "Warning" : "Normal",
                        why ? "TopologyAwareHintsDisabled" : "TopologyAwareHintsEnabled",
@@ -204,16 +203,21 @@ static bool reconcile_family(struct endpointslices *s, struct slice_writer *w, c
     return slices_write(w, slices, wanted, count, err);
 }
 
-/* Slices of an address family that the Service has no more. */
-static bool delete_other_families(struct slice_writer *w, const cJSON *service,
-                                  const struct kube_object_list *slices, struct error **err)
+/* Deletes the slices of an address family that the Service has no more, and those that it does not
+ * own, such as an earlier Service's. The others are added to `usable`. */
+static bool delete_unusable(struct slice_writer *w, const cJSON *service, const struct kube_object_list *slices,
+                            struct kube_object_list *usable, struct error **err)
 {
     for (size_t i = 0; i < slices->count; i++) {
-        const char *type = json_str_or(slices->items[i]->json, "addressType", ""), *family;
+        const cJSON *slice = slices->items[i]->json;
+        const char *type = json_str_or(slice, "addressType", ""), *family;
         bool wanted = false;
         for (int f = 0; (family = service_ip_family(service, f)); f++)
             wanted = wanted || strcmp(family, type) == 0;
-        if (!wanted && !slice_delete(w, slices->items[i]->json, err))
+        /* The garbage collector may be orphaning them right now. */
+        if (wanted && (slice_is_owned(w, slice) || meta_has_finalizer(service, "orphan")))
+            object_list_add(usable, slices->items[i]);
+        else if (!meta_deleting(slice) && !slice_delete(w, slice, err))
             return false;
     }
     return true;
@@ -293,7 +297,7 @@ static bool reconcile_changed(struct endpointslices *s, struct slice_writer *w, 
 
 static uint64_t mark_of(struct endpointslices *s, const cJSON *service, const struct kube_object_list *slices)
 {
-    uint64_t mark = version_mark(meta_version(service)) + atomic_load(&s->node_changes);
+    uint64_t mark = version_mark(meta_version(service)) + atomic_load(&s->changes.node_changes);
     for (size_t i = 0; i < slices->count; i++)
         mark += version_mark(meta_version(slices->items[i]->json));
     return mark;
@@ -301,9 +305,27 @@ static uint64_t mark_of(struct endpointslices *s, const cJSON *service, const st
 
 /* --- one sync --- */
 
+static bool requeue_overloaded(struct controller *c)
+{
+    struct endpointslices *s = c->state;
+    cleanup_objects struct kube_object_list services = {0}, nodes = {0};
+    informer_by_index(s->services, "topology", "", &services);
+    if (services.count)
+        informer_list(s->nodes, &nodes);
+    for (size_t i = 0; i < services.count; i++) {
+        cleanup_objects struct kube_object_list slices = {0};
+        informer_by_index(s->slices, "service", services.items[i]->key, &slices);
+        if (topology_needs_new_hints(&nodes, &slices, service_ip_family(services.items[i]->json, 0)))
+            workqueue_add(c->queue, services.items[i]->key);
+    }
+    return true;
+}
+
 static bool sync_service_slices(struct controller *c, const char *key, struct error **err)
 {
     struct endpointslices *s = c->state;
+    if (strcmp(key, NODES_KEY) == 0)
+        return requeue_overloaded(c);
     cleanup_object struct kube_object *service = informer_get(s->services, key);
     if (!service) {
         service_changes_forget(&s->changes, key);
@@ -313,20 +335,18 @@ static bool sync_service_slices(struct controller *c, const char *key, struct er
         expectations_forget(s->expectations, key);
         return true; /* its slices go by their owner reference */
     }
-    if (!service_has_selector(service->json) || meta_deleting(service->json)) {
+    if (!service_has_selector(service->json)) {
         service_changes_forget(&s->changes, key);
         return true;
     }
-    if (!expectations_met(s->expectations, key, s->slices)) {
-        workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS);
+    if (!service_changes_is_cache_current(&s->changes, key, s->expectations, s->slices))
         return true;
-    }
-    cleanup_objects struct kube_object_list pods = {0}, slices = {0};
+    cleanup_objects struct kube_object_list pods = {0}, slices = {0}, usable = {0};
     cleanup_service_change struct service_change change = service_changes_take(&s->changes, key);
     informer_by_index(s->slices, "service", key, &slices);
     uint64_t mark = mark_of(s, service->json, &slices);
-    /* Topology hints are shares of the whole. */
-    bool partial = mark == change.mark && !topology_wanted(service->json);
+    /* Topology hints are shares of the whole, and a deleted Service's slices may lack pods. */
+    bool partial = mark == change.mark && !topology_wanted(service->json) && !meta_deleting(service->json);
     if (partial && !change.pods.count) {
         service_changes_synced(&s->changes, key, mark);
         return true;
@@ -345,25 +365,26 @@ static bool sync_service_slices(struct controller *c, const char *key, struct er
                              .service = service->name,
                              .owner = owner,
                              .labels = labels,
+                             .is_owner_deleted = meta_deleting(service->json),
                              .mark = mark,
                              .trigger = changed_at ? time_format(changed_at, text) : NULL};
     bool nodes_missing = false;
     int64_t began_ms = time_monotonic_ms();
     cleanup_error struct error *e = NULL;
-    bool ok = delete_other_families(&w, service->json, &slices, &e);
+    bool ok = delete_unusable(&w, service->json, &slices, &usable, &e);
     for (int f = 0; ok && (w.family = service_ip_family(service->json, f)); f++)
-        ok = partial ? reconcile_changed(s, &w, service, &change.pods, &slices, &nodes_missing, &e)
-                     : reconcile_family(s, &w, service->json, &pods, &slices, &nodes_missing, &e);
+        ok = partial ? reconcile_changed(s, &w, service, &change.pods, &usable, &nodes_missing, &e)
+                     : reconcile_family(s, &w, service->json, &pods, &usable, &nodes_missing, &e);
+    if (ok && nodes_missing) {
+        error_setf(&e, "skipping Pods for Service %s: Node not found", key);
+        ok = false;
+    }
     if (!ok) {
         if (!kube_error_is(e, "Conflict"))
             recorder_event(s->recorder, service->json, "Warning", "FailedToUpdateEndpointSlices",
                            "Error updating Endpoint Slices for Service %s: %s", key,
                            error_message(e));
         return write_settled(false, &e, NULL, err);
-    }
-    if (nodes_missing) {
-        error_setf(err, "skipping Pods for Service %s: Node not found", key);
-        return false;
     }
     service_changes_synced(&s->changes, key, w.mark);
     if (partial && w.mark != mark)
@@ -379,14 +400,32 @@ static void enqueue_key(void *ctx, const char *key)
     workqueue_add(c->queue, key);
 }
 
-/* Somebody changed a slice of ours, or our own write has come back: look again. */
+static void postpone_key(void *ctx, const char *key)
+{
+    struct endpointslices *s = ((struct controller *)ctx)->state;
+    service_changes_postpone(&s->changes, key);
+}
+
+static void report_if_lost(struct endpointslices *s, const struct kube_object *old, const cJSON *slice)
+{
+    const char *name = json_map_str(meta_labels(old->json), SLICE_SERVICE_LABEL);
+    if (!name || !ours(old->json) || meta_deleting(old->json) ||
+        !(meta_deleting(slice) || slice_is_relabelled(old->json, slice)))
+        return;
+    cleanup_object struct kube_object *service = informer_get_ns(s->services, old->ns, name);
+    if (service && service_has_selector(service->json) && !meta_deleting(service->json))
+        slice_report_replacement(s->recorder, service->json, slice);
+}
+
 static void on_slice(void *userdata, enum informer_event event, const struct kube_object *old,
                      const struct kube_object *new_object)
 {
-    (void)event;
+    bool starts_sync = event != INFORMER_UPDATED || slice_edit_starts_sync(old->json, new_object->json);
+    if (event == INFORMER_UPDATED)
+        report_if_lost(((struct controller *)userdata)->state, old, new_object->json);
     if (old)
-        index_service(old->json, enqueue_key, userdata);
-    if (new_object)
+        index_service(old->json, starts_sync ? enqueue_key : postpone_key, userdata);
+    if (new_object && starts_sync)
         index_service(new_object->json, enqueue_key, userdata);
 }
 
@@ -404,13 +443,9 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
     struct endpointslices *s = c->state;
     if (event == INFORMER_DELETED ||
         (old && !json_equal(json_get(meta_labels(old->json), ZONE_LABEL), json_get(meta_labels(new_object->json), ZONE_LABEL))))
-        atomic_fetch_add(&s->node_changes, 1);
-    if (!topology_node_changed(old ? old->json : NULL, new_object ? new_object->json : NULL))
-        return;
-    cleanup_objects struct kube_object_list services = {0};
-    informer_by_index(s->services, "topology", "", &services);
-    for (size_t i = 0; i < services.count; i++)
-        workqueue_add(c->queue, services.items[i]->key);
+        atomic_fetch_add(&s->changes.node_changes, 1);
+    if (topology_node_changed(old ? old->json : NULL, new_object ? new_object->json : NULL))
+        workqueue_add(c->queue, NODES_KEY);
 }
 
 static void setup_endpoint_slices(struct controller *c)

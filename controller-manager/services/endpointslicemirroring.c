@@ -6,14 +6,14 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "controller-manager/framework/objects.h"
+#include "controller-manager/services/service_changes.h"
 #include "controller-manager/services/service_pods.h"
 #include "controller-manager/services/slice_writer.h"
+#include "controller-manager/services/subsets.h"
 
-#define SERVICE_NAME_LABEL "kubernetes.io/service-name"
-#define MANAGED_BY_LABEL   "endpointslice.kubernetes.io/managed-by"
 #define MANAGED_BY         "endpointslicemirroring-controller.k8s.io"
 #define SKIP_MIRROR_LABEL  "endpointslice.kubernetes.io/skip-mirror"
-enum { STALE_CACHE_RECHECK_MS = 1000, MAX_PER_SUBSET = 1000 };
+enum { STALE_CACHE_RECHECK_MS = 1000 };
 
 struct mirroring {
     struct informer *services, *endpoints, *slices;
@@ -24,8 +24,8 @@ struct mirroring {
 /* Index "mirrored": "namespace/service" of slices that are ours. */
 static void index_mirrored(const cJSON *slice, void (*add)(void *, const char *), void *ctx)
 {
-    const char *service = json_map_str(meta_labels(slice), SERVICE_NAME_LABEL);
-    const char *by = json_map_str(meta_labels(slice), MANAGED_BY_LABEL);
+    const char *service = json_map_str(meta_labels(slice), SLICE_SERVICE_LABEL);
+    const char *by = json_map_str(meta_labels(slice), SLICE_MANAGER_LABEL);
     if (!service || !by || strcmp(by, MANAGED_BY) != 0)
         return;
     cleanup_free char *key = mem_printf("%s/%s", meta_ns(slice), service);
@@ -37,10 +37,8 @@ static void index_mirrored(const cJSON *slice, void (*add)(void *, const char *)
 static bool to_be_mirrored(const cJSON *endpoints, const cJSON *service)
 {
     const char *skip = json_map_str(meta_labels(endpoints), SKIP_MIRROR_LABEL);
-    return !meta_deleting(endpoints) && !(skip && strcmp(skip, "true") == 0) &&
-           !meta_annotation(endpoints, "control-plane.alpha.kubernetes.io/leader") && service &&
-           !service_has_selector(service) &&
-           strcmp(json_str_or(service, "spec.type", ""), "ExternalName") != 0;
+    return endpoints && !(skip && strcmp(skip, "true") == 0) && !meta_annotation(endpoints, LEADER_ANNOTATION) &&
+           service && !cJSON_GetArraySize(json_path(service, "spec.selector"));
 }
 
 static cJSON *slice_ports(const cJSON *subset)
@@ -60,11 +58,10 @@ static cJSON *slice_ports(const cJSON *subset)
     return ports;
 }
 
-static cJSON *slice_endpoint(const cJSON *address, bool ready)
+static cJSON *slice_endpoint(const cJSON *address, const char *ip, bool ready)
 {
     cJSON *e = cJSON_CreateObject();
-    cJSON_AddItemToArray(json_ensure_array(e, "addresses"),
-                         cJSON_CreateString(json_str(address, "ip")));
+    cJSON_AddItemToArray(json_ensure_array(e, "addresses"), cJSON_CreateString(ip));
     json_set_bool(e, "conditions.ready", ready);
     static const char *const copied[] = {"hostname", "nodeName"};
     for (size_t i = 0; i < ARRAY_LEN(copied); i++)
@@ -80,40 +77,60 @@ struct wanted {
     size_t count;
 };
 
-static void add_addresses(struct wanted *w, const cJSON *subset, const char *list, bool ready,
-                          bool v6)
+static const char *const address_lists[] = {"addresses", "notReadyAddresses"};
+
+/* The subsets in the form that the endpoints controller would give them. */
+static cJSON *repack(const cJSON *endpoints)
 {
-    const cJSON *a;
-    size_t taken = 0;
-    cJSON_ArrayForEach(a, json_get(subset, list))
-    {
-        const char *ip = json_str(a, "ip");
-        if (!ip || (strchr(ip, ':') != NULL) != v6 || taken++ >= MAX_PER_SUBSET)
-            continue;
-        ARRAY_GROW(w->items, w->count);
-        w->items[w->count++] = (struct slice_endpoint){.endpoint = slice_endpoint(a, ready),
-                                                       .ports = slice_ports(subset)};
-    }
+    cleanup_free struct subset_entry *entries = NULL;
+    size_t count = 0;
+    const cJSON *subset, *address;
+    cJSON_ArrayForEach (subset, json_get(endpoints, "subsets"))
+        for (size_t list = 0; list < ARRAY_LEN(address_lists); list++)
+            cJSON_ArrayForEach (address, json_get(subset, address_lists[list])) {
+                const cJSON *port = cJSON_GetArrayItem(json_get(subset, "ports"), 0);
+                do {
+                    ARRAY_GROW(entries, count);
+                    entries[count++] = (struct subset_entry){.address = address, .port = port, .ready = !list};
+                } while (port && (port = port->next));
+            }
+    return subsets_pack(entries, count);
 }
 
-static struct wanted wanted_endpoints(const cJSON *endpoints, bool v6)
+/* wanted: for IPv4 and for IPv6. Returns how many addresses did not fit. */
+static size_t add_addresses(struct wanted wanted[2], const cJSON *subset)
 {
-    struct wanted w = {0};
-    const cJSON *subset;
-    cJSON_ArrayForEach(subset, json_get(endpoints, "subsets"))
-    {
-        add_addresses(&w, subset, "addresses", true, v6);
-        add_addresses(&w, subset, "notReadyAddresses", false, v6);
-    }
-    return w;
+    const cJSON *address;
+    size_t seen = 0;
+    for (size_t list = 0; list < ARRAY_LEN(address_lists); list++)
+        cJSON_ArrayForEach (address, json_get(subset, address_lists[list])) {
+            if (seen++ >= MAX_MIRRORED_PER_SLICE)
+                continue;
+            char text[ADDRESS_TEXT_MAX];
+            const char *ip = canonical_ip(json_str_or(address, "ip", ""), text);
+            struct wanted *w = &wanted[strchr(ip, ':') != NULL];
+            ARRAY_GROW(w->items, w->count);
+            w->items[w->count++] = (struct slice_endpoint){.endpoint = slice_endpoint(address, ip, !list),
+                                                           .ports = slice_ports(subset)};
+        }
+    return seen > MAX_MIRRORED_PER_SLICE ? seen - MAX_MIRRORED_PER_SLICE : 0;
+}
+
+static cJSON *wanted_annotations(const cJSON *endpoints)
+{
+    const cJSON *annotations = json_path(endpoints, "metadata.annotations");
+    cJSON *out = cJSON_IsObject(annotations) ? json_dup(annotations) : cJSON_CreateObject();
+    map_remove(out, TRIGGER_TIME_ANNOTATION);
+    map_remove(out, "kubectl.kubernetes.io/last-applied-configuration");
+    return out;
 }
 
 static cJSON *wanted_labels(const cJSON *endpoints)
 {
     const cJSON *labels = meta_labels(endpoints);
     cJSON *out = cJSON_IsObject(labels) ? json_dup(labels) : cJSON_CreateObject();
-    json_map_set_str(out, SERVICE_NAME_LABEL, meta_name(endpoints));
-    json_map_set_str(out, MANAGED_BY_LABEL, MANAGED_BY);
+    json_map_set_str(out, SLICE_SERVICE_LABEL, meta_name(endpoints));
+    json_map_set_str(out, SLICE_MANAGER_LABEL, MANAGED_BY);
     return out;
 }
 
@@ -132,57 +149,55 @@ static bool delete_all(struct slice_writer *w, const struct kube_object_list *sl
     return true;
 }
 
-static bool mirror(struct slice_writer *w, const cJSON *endpoints,
+static bool mirror(struct mirroring *s, struct slice_writer w, const cJSON *endpoints,
                    const struct kube_object_list *slices, struct error **err)
 {
+    cleanup_json cJSON *labels = wanted_labels(endpoints), *annotations = wanted_annotations(endpoints),
+                       *owner = controller_ref_new("v1", "Endpoints", endpoints), *subsets = repack(endpoints);
+    w.ns = meta_ns(endpoints);
+    w.service = meta_name(endpoints);
+    w.owner = owner;
+    w.labels = labels;
+    w.mirrored_annotations = annotations;
+    w.is_owner_deleted = meta_deleting(endpoints);
+    struct wanted wanted[2] = {{0}};
+    size_t skipped = 0;
+    const cJSON *subset;
+    cJSON_ArrayForEach (subset, subsets)
+        skipped += add_addresses(wanted, subset);
+    if (skipped)
+        recorder_event(s->recorder, endpoints, "Warning", "TooManyAddressesToMirror",
+                       "A max of %d addresses can be mirrored to EndpointSlices per Endpoints subset. "
+                       "%zu addresses were skipped",
+                       MAX_MIRRORED_PER_SLICE, skipped);
+    bool ok = true;
     for (int v6 = 0; v6 < 2; v6++) {
-        w->family = v6 ? "IPv6" : "IPv4";
-        struct wanted wanted = wanted_endpoints(endpoints, v6);
-        bool ok = wanted.count ? slices_write(w, slices, wanted.items, wanted.count, err)
-                               : delete_all(w, slices, w->family, err);
-        free(wanted.items);
-        if (!ok)
-            return false;
+        struct error **first = ok ? err : NULL;
+        w.family = v6 ? "IPv6" : "IPv4";
+        ok &= wanted[v6].count ? slices_write(&w, slices, wanted[v6].items, wanted[v6].count, first)
+                               : delete_all(&w, slices, w.family, first);
+        free(wanted[v6].items);
     }
-    return true;
+    return ok;
 }
 
 static bool sync_mirrored_slices(struct controller *c, const char *key, struct error **err)
 {
     struct mirroring *s = c->state;
-    cleanup_object struct kube_object *endpoints = informer_get(s->endpoints, key),
-                                      *service = informer_get(s->services, key);
-    if (!endpoints) {
-        expectations_forget(s->expectations, key);
-        return true; /* the slices go by their owner reference */
-    }
     if (!expectations_met(s->expectations, key, s->slices)) {
         workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS);
         return true;
     }
+    cleanup_object struct kube_object *endpoints = informer_get(s->endpoints, key),
+                                      *service = informer_get(s->services, key);
     cleanup_objects struct kube_object_list slices = {0};
     informer_by_index(s->slices, "mirrored", key, &slices);
-    cleanup_json cJSON *labels = wanted_labels(endpoints->json),
-                       *owner = controller_ref_new("v1", "Endpoints", endpoints->json);
-    struct slice_writer w = {.client = c->client,
-                             .expectations = s->expectations,
-                             .key = key,
-                             .ns = endpoints->ns,
-                             .service = endpoints->name,
-                             .owner = owner,
-                             .labels = labels};
-    cleanup_error struct error *e = NULL;
-    if (to_be_mirrored(endpoints->json, service ? service->json : NULL)
-            ? mirror(&w, endpoints->json, &slices, &e)
-            : delete_all(&w, &slices, NULL, &e))
-        return true;
-    if (!kube_error_is(e, "Conflict"))
-        recorder_event(s->recorder, endpoints->json, "Warning", "FailedToUpdateEndpointSlices",
-                       "Error updating Endpoint Slices for Endpoints %s: %s", key,
-                       error_message(e));
-    error_move(err, e);
-    e = NULL;
-    return false;
+    struct slice_writer w = {.client = c->client, .expectations = s->expectations, .key = key};
+    if (to_be_mirrored(endpoints ? endpoints->json : NULL, service ? service->json : NULL))
+        return mirror(s, w, endpoints->json, &slices, err);
+    if (!slices.count)
+        expectations_forget(s->expectations, key);
+    return delete_all(&w, &slices, NULL, err);
 }
 
 static void enqueue_key(void *ctx, const char *key)
@@ -190,14 +205,35 @@ static void enqueue_key(void *ctx, const char *key)
     workqueue_add(((struct controller *)ctx)->queue, key);
 }
 
+static void report_if_lost(struct mirroring *s, const struct kube_object *old, const cJSON *slice)
+{
+    const char *name = json_map_str(meta_labels(old->json), SLICE_SERVICE_LABEL);
+    const char *by = json_map_str(meta_labels(old->json), SLICE_MANAGER_LABEL);
+    if (!name || !by || strcmp(by, MANAGED_BY) != 0 || !slice_is_relabelled(old->json, slice))
+        return;
+    cleanup_object struct kube_object *service = informer_get_ns(s->services, old->ns, name);
+    if (service)
+        slice_report_replacement(s->recorder, service->json, slice);
+}
+
 static void on_slice(void *userdata, enum informer_event event, const struct kube_object *old,
                      const struct kube_object *new_object)
 {
-    (void)event;
+    if (event == INFORMER_UPDATED && !slice_edit_starts_sync(old->json, new_object->json))
+        return;
+    if (event == INFORMER_UPDATED)
+        report_if_lost(((struct controller *)userdata)->state, old, new_object->json);
     if (old)
         index_mirrored(old->json, enqueue_key, userdata);
     if (new_object)
         index_mirrored(new_object->json, enqueue_key, userdata);
+}
+
+static void on_service(void *userdata, enum informer_event event, const struct kube_object *old,
+                       const struct kube_object *new_object)
+{
+    if (event != INFORMER_UPDATED || !json_equal_at(old->json, new_object->json, "spec.selector"))
+        controller_enqueue_object(userdata, event, old, new_object);
 }
 
 static void setup_slice_mirroring(struct controller *c)
@@ -210,7 +246,7 @@ static void setup_slice_mirroring(struct controller *c)
     s->endpoints = manager_informer(c->manager, "v1", "endpoints");
     s->slices = manager_informer(c->manager, "discovery.k8s.io/v1", "endpointslices");
     manager_index(c->manager, s->slices, "mirrored", index_mirrored);
-    informer_add_handler(s->services, controller_enqueue_object, c);
+    informer_add_handler(s->services, on_service, c);
     informer_add_handler(s->endpoints, controller_enqueue_object, c);
     informer_add_handler(s->slices, on_slice, c);
 }

@@ -1,9 +1,14 @@
+/* Turns the events of pods into syncs of Services. The same events start a sync as in Kubernetes,
+ * because a sync also undoes a user's edit and picks up a node's new zone. Where nothing like that
+ * is pending and no endpoint has changed, the Service is not queued. */
 #include "controller-manager/services/service_changes.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/framework/pod_index.h"
 #include "controller-manager/services/service_pods.h"
+
+enum { STALE_CACHE_RECHECK_MS = 1000 };
 
 void service_change_clear(struct service_change *change)
 {
@@ -44,49 +49,69 @@ int64_t service_change_trigger(const struct service_change *change, const cJSON 
     return oldest;
 }
 
+/* The phase is not compared: Kubernetes keeps a pod that finishes while it is not ready in the
+ * endpoints until the next sync. */
 static bool gives_same_endpoint(const cJSON *a, const cJSON *b)
 {
     return pod_ready(a) == pod_ready(b) && meta_deleting(a) == meta_deleting(b) &&
-           pod_terminal(a) == pod_terminal(b) && json_equal_at(a, b, "status.podIP") &&
-           json_equal_at(a, b, "status.podIPs") && json_equal_at(a, b, "spec.nodeName");
+           json_equal_at(a, b, "status.podIP") && json_equal_at(a, b, "status.podIPs");
 }
 
-static void note_pod(struct service_changes *changes, const struct kube_object *pod,
-                     int64_t trigger)
+/* An event of a pod as one Service sees it: `old` or `pod` is NULL where it is not selected. */
+static void note_pod(struct service_changes *changes, const char *key, const cJSON *old,
+                     const cJSON *pod)
 {
-    cleanup_objects struct kube_object_list services = {0};
-    selector_candidates(changes->services, pod->json, &services);
-    for (size_t i = 0; i < services.count; i++) {
-        const struct kube_object *service = services.items[i];
-        if (!service_has_selector(service->json) || !service_selects(service->json, pod->json))
-            continue;
-        pthread_mutex_lock(&changes->lock);
-        struct service_change *change = strmap_get(&changes->by_service, service->key);
-        if (change) {
-            strmap_add(&change->pods, pod->name);
-            change->trigger = earlier(change->trigger, trigger);
-        }
-        pthread_mutex_unlock(&changes->lock);
-        workqueue_add(changes->controller->queue, service->key);
+    bool was_endpoint = old && pod_is_endpoint(old, true);
+    bool is_endpoint = pod && pod_is_endpoint(pod, true);
+    bool starts_sync = !old || !pod || !gives_same_endpoint(old, pod) || meta_deleting(pod);
+    bool has_changed = was_endpoint != is_endpoint || (is_endpoint && starts_sync);
+    int64_t trigger = is_endpoint ? pod_trigger_time(pod) : 0;
+    if (was_endpoint && trigger <= pod_trigger_time(old))
+        trigger = 0;
+    pthread_mutex_lock(&changes->lock);
+    struct service_change *change = strmap_get(&changes->by_service, key);
+    bool has_work = has_changed;
+    if (change && has_changed) {
+        strmap_add(&change->pods, meta_name(pod ? pod : old));
+        change->trigger = earlier(change->trigger, trigger);
     }
+    if (change)
+        has_work = change->pods.count || change->is_postponed ||
+                   change->node_changes != atomic_load(&changes->node_changes);
+    pthread_mutex_unlock(&changes->lock);
+    if (starts_sync && has_work)
+        workqueue_add(changes->controller->queue, key);
+}
+
+static const cJSON *if_selected(const struct kube_object *service, const struct kube_object *pod)
+{
+    bool is_selected =
+        pod && service_has_selector(service->json) && service_selects(service->json, pod->json);
+    return is_selected ? pod->json : NULL;
 }
 
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
                    const struct kube_object *pod)
 {
-    bool was_endpoint = old && pod_is_endpoint(old->json, true);
-    bool is_endpoint = pod && pod_is_endpoint(pod->json, true);
+    struct service_changes *changes = userdata;
     bool same_labels =
         event == INFORMER_UPDATED && json_equal_at(old->json, pod->json, "metadata.labels");
-    if (same_labels && gives_same_endpoint(old->json, pod->json))
+    if (same_labels && gives_same_endpoint(old->json, pod->json) &&
+        pod_terminal(old->json) == pod_terminal(pod->json))
         return;
-    if (was_endpoint && !(is_endpoint && same_labels))
-        note_pod(userdata, old, 0);
-    if (is_endpoint) {
-        int64_t at = pod_trigger_time(pod->json);
-        bool is_new = !was_endpoint || !same_labels || at > pod_trigger_time(old->json);
-        note_pod(userdata, pod, is_new ? at : 0);
-    }
+    cleanup_objects struct kube_object_list services = {0};
+    if (pod)
+        selector_candidates(changes->services, pod->json, &services);
+    cleanup_objects struct kube_object_list former = {0};
+    if (old && !same_labels)
+        selector_candidates(changes->services, old->json, &former);
+    for (size_t i = 0; i < services.count; i++)
+        if (if_selected(services.items[i], pod))
+            note_pod(changes, services.items[i]->key, if_selected(services.items[i], old),
+                     pod->json);
+    for (size_t i = 0; i < former.count; i++)
+        if (if_selected(former.items[i], old) && !if_selected(former.items[i], pod))
+            note_pod(changes, former.items[i]->key, old->json, NULL);
 }
 
 void service_changes_init(struct service_changes *changes, struct controller *c)
@@ -106,11 +131,38 @@ void service_changes_clear(struct service_changes *changes)
     pthread_mutex_destroy(&changes->lock);
 }
 
-struct service_change service_changes_take(struct service_changes *changes, const char *key)
+bool service_changes_is_cache_current(struct service_changes *changes, const char *key,
+                                      struct expectations *expectations, struct informer *cache)
 {
     pthread_mutex_lock(&changes->lock);
+    struct service_change *change = strmap_get(&changes->by_service, key);
+    if (change)
+        change->waits_for_cache = true;
+    pthread_mutex_unlock(&changes->lock);
+    if (expectations_met(expectations, key, cache))
+        return true;
+    workqueue_add_after(changes->controller->queue, key, STALE_CACHE_RECHECK_MS);
+    return false;
+}
+
+void service_changes_postpone(struct service_changes *changes, const char *key)
+{
+    pthread_mutex_lock(&changes->lock);
+    struct service_change *change = strmap_get(&changes->by_service, key);
+    bool is_due = change && change->waits_for_cache;
+    if (change)
+        change->is_postponed = true;
+    pthread_mutex_unlock(&changes->lock);
+    if (is_due)
+        workqueue_add(changes->controller->queue, key);
+}
+
+struct service_change service_changes_take(struct service_changes *changes, const char *key)
+{
+    struct service_change next = {.node_changes = atomic_load(&changes->node_changes)};
+    pthread_mutex_lock(&changes->lock);
     cleanup_free struct service_change *before =
-        strmap_put(&changes->by_service, key, mem_alloc(sizeof *before));
+        strmap_put(&changes->by_service, key, mem_dup(&next, sizeof next));
     pthread_mutex_unlock(&changes->lock);
     return before ? *before : (struct service_change){.first = true};
 }

@@ -2,7 +2,9 @@
  * endpointslice controllers can leave the other endpoints alone. Thread-safe. */
 #pragma once
 #include <pthread.h>
+#include <stdatomic.h>
 #include "common/base/strmap.h"
+#include "controller-manager/framework/claim.h"
 #include "controller-manager/framework/controller.h"
 
 #define TRIGGER_TIME_ANNOTATION "endpoints.kubernetes.io/last-change-trigger-time"
@@ -13,7 +15,10 @@ struct service_change {
     /* The sum of version_mark() over the Service and the objects that the last sync left; 0 if that
      * sync failed. While the caches give the same sum, only the pods above are out of date. */
     uint64_t mark;
-    bool first; /* there has been no sync */
+    bool first;            /* there has been no sync */
+    bool is_postponed;     /* there is a change that, as in Kubernetes, waits for the next sync */
+    bool waits_for_cache;  /* a sync is due when the cache shows the last one's writes */
+    unsigned node_changes; /* their count when the last sync began */
 };
 void service_change_clear(struct service_change *change);
 #define cleanup_service_change __attribute__((cleanup(service_change_clear)))
@@ -28,11 +33,18 @@ struct service_changes {
     struct strmap by_service;
     struct controller *controller;
     struct informer *services;
+    atomic_uint node_changes; /* how often a node has gone or changed its zone */
 };
 /* In the controller's setup. From then on, a Service is queued when one of its pods changes in a
  * way that endpoints show. */
 void service_changes_init(struct service_changes *changes, struct controller *c);
 void service_changes_clear(struct service_changes *changes);
+/* Whether the cache of the controller's own objects shows what it has written for this Service.
+ * If not, the Service is queued again when it does. */
+bool service_changes_is_cache_current(struct service_changes *changes, const char *key,
+                                      struct expectations *expectations, struct informer *cache);
+/* One of these objects has changed in a way that starts no sync. */
+void service_changes_postpone(struct service_changes *changes, const char *key);
 /* At the start of a sync, before it reads pods. The caller clears the result. */
 struct service_change service_changes_take(struct service_changes *changes, const char *key);
 /* After a sync that succeeded. */

@@ -1,6 +1,10 @@
+/* Carries out the plan of slices.c, and decides what a slice's metadata is. An update keeps the
+ * annotations, finalizers and owners that others have added, unless the slice is mirrored or is
+ * reused in place of a new one. */
 #include "controller-manager/services/slice_writer.h"
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "controller-manager/framework/objects.h"
@@ -23,25 +27,85 @@ static bool written(struct slice_writer *w, cJSON *answer_taken, struct error *e
         return true;
     error_move(err, e);
     e = NULL;
-    error_wrap(err, "failed to %s EndpointSlice for Service %s/%s", verb, w->ns, w->service);
+    error_wrap(err, "failed to %s EndpointSlice for Service %s", verb, w->key);
     return false;
+}
+
+bool slice_edit_starts_sync(const cJSON *old, const cJSON *slice)
+{
+    return meta_generation(old) != meta_generation(slice) || !json_equal(meta_labels(old), meta_labels(slice));
+}
+
+void slice_report_replacement(struct recorder *recorder, const cJSON *service, const cJSON *slice)
+{
+    recorder_event(recorder, service, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                   "Going on without EndpointSlice %s, which is being deleted or was relabelled. Kubernetes "
+                   "stops updating this Service's EndpointSlices while that one exists",
+                   meta_name(slice));
+}
+
+bool slice_is_relabelled(const cJSON *old, const cJSON *slice)
+{
+    const cJSON *before = meta_labels(old), *now = meta_labels(slice);
+    return !json_equal(json_get(before, SLICE_SERVICE_LABEL), json_get(now, SLICE_SERVICE_LABEL)) ||
+           !json_equal(json_get(before, SLICE_MANAGER_LABEL), json_get(now, SLICE_MANAGER_LABEL));
+}
+
+bool slice_is_owned(const struct slice_writer *w, const cJSON *slice)
+{
+    const cJSON *ref;
+    cJSON_ArrayForEach (ref, json_path(slice, "metadata.ownerReferences"))
+        if (json_equal_at(ref, w->owner, "uid"))
+            return true;
+    return false;
+}
+
+/* Metadata without anything that others have added to an existing slice. */
+static void reset_metadata(const struct slice_writer *w, cJSON *slice, const cJSON *old)
+{
+    cleanup_free char *prefix = mem_printf("%s-", w->service);
+    json_map_set(slice, "metadata", cJSON_CreateObject());
+    json_set_str(slice, "metadata.generateName", prefix);
+    json_set_str(slice, "metadata.namespace", w->ns);
+    cJSON_AddItemToArray(json_ensure_array(slice, "metadata.ownerReferences"), json_dup(w->owner));
+    if (w->mirrored_annotations && w->mirrored_annotations->child)
+        json_set(slice, "metadata.annotations", json_dup(w->mirrored_annotations));
+    if (old) {
+        json_set_str(slice, "metadata.name", meta_name(old));
+        json_set_str(slice, "metadata.uid", meta_uid(old));
+        json_set_str(slice, "metadata.resourceVersion", json_str(old, "metadata.resourceVersion"));
+    }
+}
+
+/* Kubernetes does not recognize its own slices if they have no ports, and so reuses them in each sync. */
+static bool is_portless(const cJSON *slice)
+{
+    return !cJSON_GetArraySize(json_get(slice, "ports")) && cJSON_GetArraySize(json_get(slice, "endpoints"));
+}
+
+static cJSON *build_slice(const struct slice_writer *w, const struct slice_change *ch)
+{
+    cJSON *slice = ch->old ? json_dup(ch->old) : cJSON_CreateObject();
+    json_map_set_str(slice, "apiVersion", API);
+    json_map_set_str(slice, "kind", "EndpointSlice");
+    if (!ch->old || ch->is_reused || w->mirrored_annotations || is_portless(ch->old))
+        reset_metadata(w, slice, ch->old);
+    json_set(slice, "metadata.labels", json_dup(w->labels));
+    if (w->trigger)
+        meta_set_annotation(slice, TRIGGER_TIME_ANNOTATION, w->trigger);
+    else
+        map_remove(json_path(slice, "metadata.annotations"), TRIGGER_TIME_ANNOTATION);
+    json_map_set_str(slice, "addressType", w->family);
+    if (ch->endpoints) {
+        json_map_set(slice, "endpoints", json_dup(ch->endpoints));
+        json_map_set(slice, "ports", json_dup(ch->ports));
+    }
+    return slice;
 }
 
 static bool create_slice(struct slice_writer *w, const struct slice_change *ch, struct error **err)
 {
-    cleanup_json cJSON *slice = cJSON_CreateObject();
-    json_map_set_str(slice, "apiVersion", API);
-    json_map_set_str(slice, "kind", "EndpointSlice");
-    cleanup_free char *prefix = mem_printf("%s-", w->service);
-    json_set_str(slice, "metadata.generateName", prefix);
-    json_set_str(slice, "metadata.namespace", w->ns);
-    json_set(slice, "metadata.labels", json_dup(w->labels));
-    if (w->trigger)
-        meta_set_annotation(slice, TRIGGER_TIME_ANNOTATION, w->trigger);
-    cJSON_AddItemToArray(json_ensure_array(slice, "metadata.ownerReferences"), json_dup(w->owner));
-    json_map_set_str(slice, "addressType", w->family);
-    json_map_set(slice, "endpoints", json_dup(ch->endpoints));
-    json_map_set(slice, "ports", json_dup(ch->ports));
+    cleanup_json cJSON *slice = build_slice(w, ch);
     cleanup_free char *path = kube_path_new(API, "endpointslices", w->ns, NULL, NULL);
     struct error *e = NULL;
     cJSON *answer = kube_create(w->client, path, slice, &e);
@@ -50,16 +114,7 @@ static bool create_slice(struct slice_writer *w, const struct slice_change *ch, 
 
 static bool update_slice(struct slice_writer *w, const struct slice_change *ch, struct error **err)
 {
-    cleanup_json cJSON *slice = json_dup(ch->old);
-    json_set(slice, "metadata.labels", json_dup(w->labels));
-    if (w->trigger)
-        meta_set_annotation(slice, TRIGGER_TIME_ANNOTATION, w->trigger);
-    else
-        map_remove(json_path(slice, "metadata.annotations"), TRIGGER_TIME_ANNOTATION);
-    if (ch->endpoints) {
-        json_map_set(slice, "endpoints", json_dup(ch->endpoints));
-        json_map_set(slice, "ports", json_dup(ch->ports));
-    }
+    cleanup_json cJSON *slice = build_slice(w, ch);
     struct error *e = NULL;
     w->mark -= version_mark(meta_version(slice));
     cJSON *answer = update_object(w->client, API, "endpointslices", slice, &e);
@@ -80,11 +135,37 @@ bool slice_delete(struct slice_writer *w, const cJSON *slice, struct error **err
     return written(w, NULL, e, "delete", err);
 }
 
+/* As in Kubernetes, the headless label alone does not get a slice with endpoints written. */
+static bool has_wanted_labels(const struct slice_writer *w, const struct slice_change *ch)
+{
+    if (json_equal(meta_labels(ch->old), w->labels))
+        return true;
+    cleanup_json cJSON *have = json_dup(meta_labels(ch->old)), *wanted = json_dup(w->labels);
+    map_remove(have, HEADLESS_LABEL);
+    map_remove(wanted, HEADLESS_LABEL);
+    return !ch->is_reused && !w->mirrored_annotations && !is_portless(ch->old) && json_equal(have, wanted);
+}
+
+static bool has_wanted_annotations(const struct slice_writer *w, const cJSON *slice)
+{
+    const cJSON *annotations = json_path(slice, "metadata.annotations"), *wanted = w->mirrored_annotations;
+    int count = cJSON_GetArraySize(annotations);
+    if (!wanted)
+        return !is_portless(slice) || count == (meta_annotation(slice, TRIGGER_TIME_ANNOTATION) != NULL);
+    return wanted->child ? json_equal(annotations, wanted) : !count;
+}
+
+static bool is_current(const struct slice_writer *w, const struct slice_change *ch)
+{
+    return has_wanted_labels(w, ch) && has_wanted_annotations(w, ch->old) &&
+           (!controller_ref(ch->old) || slice_is_owned(w, ch->old));
+}
+
 static bool apply_change(struct slice_writer *w, const struct slice_change *ch, struct error **err)
 {
     switch (ch->action) {
     case SLICE_CREATE:
-        return create_slice(w, ch, err);
+        return w->is_owner_deleted || create_slice(w, ch, err);
     case SLICE_UPDATE:
         return update_slice(w, ch, err);
     case SLICE_DELETE:
@@ -92,9 +173,7 @@ static bool apply_change(struct slice_writer *w, const struct slice_change *ch, 
     case SLICE_KEEP:
         break;
     }
-    if (!ch->old || json_equal(meta_labels(ch->old), w->labels))
-        return true;
-    return update_slice(w, ch, err); /* the Service's labels have changed */
+    return !ch->old || is_current(w, ch) || update_slice(w, ch, err);
 }
 
 bool slices_write(struct slice_writer *w, const struct kube_object_list *slices,
@@ -104,10 +183,11 @@ bool slices_write(struct slice_writer *w, const struct kube_object_list *slices,
     size_t existing_count = 0;
     for (size_t i = 0; i < slices->count; i++)
         if (strcmp(json_str_or(slices->items[i]->json, "addressType", ""), w->family) == 0 &&
-            !meta_deleting(slices->items[i]->json))
+            (w->mirrored_annotations || !meta_deleting(slices->items[i]->json)))
             existing[existing_count++] = slices->items[i]->json;
     cleanup_slice_plan struct slice_plan plan =
-        slices_plan(existing, existing_count, wanted, count);
+        slices_plan(existing, existing_count, wanted, count,
+                    w->mirrored_annotations ? MAX_MIRRORED_PER_SLICE : MAX_ENDPOINTS_PER_SLICE);
     bool ok = true;
     for (size_t i = 0; ok && i < plan.count; i++)
         ok = apply_change(w, &plan.changes[i], err);

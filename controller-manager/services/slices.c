@@ -7,7 +7,9 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 #include "common/base/strmap.h"
+#include "common/base/text.h"
 #include "controller-manager/framework/objects.h"
 
 struct draft {
@@ -19,6 +21,7 @@ struct draft {
 /* Endpoints that share one set of ports. */
 struct port_group {
     const cJSON *ports;
+    size_t max_per_slice;
     struct strmap wanted; /* identity -> struct slice_endpoint, those not placed yet */
     const struct slice_endpoint **order;
     size_t order_count;
@@ -36,9 +39,20 @@ static char *endpoint_identity(const cJSON *endpoint)
     return buf_take(&identity);
 }
 
+/* The same for any order of the ports. */
 static char *ports_key(const cJSON *ports)
 {
-    return cJSON_IsArray(ports) ? json_canonical_text(ports) : mem_strdup("[]");
+    char **texts = mem_alloc(((size_t)cJSON_GetArraySize(ports) + 1) * sizeof(*texts));
+    size_t count = 0;
+    const cJSON *port;
+    cJSON_ArrayForEach (port, ports)
+        texts[count++] = json_canonical_text(port);
+    array_sort(texts, count, sizeof(*texts), text_compare);
+    cleanup_buf struct buf key = {0};
+    for (size_t i = 0; i < count; i++)
+        buf_adds(&key, texts[i]);
+    text_list_free(texts);
+    return mem_strdup(buf_str(&key));
 }
 
 static struct port_group *group_of(struct strmap *groups, const cJSON *ports)
@@ -112,7 +126,7 @@ static const struct slice_endpoint *next_homeless(struct port_group *g, size_t *
 
 static void fill_slice(struct port_group *g, struct draft *d, size_t *at)
 {
-    while (size_of(d) < MAX_ENDPOINTS_PER_SLICE && g->wanted.count) {
+    while ((size_t)size_of(d) < g->max_per_slice && g->wanted.count) {
         const struct slice_endpoint *w = next_homeless(g, at);
         if (!w)
             return;
@@ -133,7 +147,7 @@ static void place_rest(struct port_group *g)
         struct draft *best = NULL;
         for (size_t i = 0; i < g->draft_count; i++) {
             struct draft *d = &g->drafts[i];
-            bool fits = d->old && (size_t)size_of(d) + g->wanted.count <= MAX_ENDPOINTS_PER_SLICE;
+            bool fits = d->old && !d->changed && (size_t)size_of(d) + g->wanted.count <= g->max_per_slice;
             if (fits && (!best || size_of(d) > size_of(best)))
                 best = d;
         }
@@ -169,6 +183,7 @@ static void reuse_deleted(struct slice_plan *p)
             return;
         p->changes[i].action = SLICE_UPDATE;
         p->changes[i].old = p->changes[d].old;
+        p->changes[i].is_reused = true;
         p->changes[d].action = SLICE_KEEP;
         p->changes[d].old = NULL;
     }
@@ -181,7 +196,8 @@ static bool is_placeholder(const cJSON *slice)
 }
 
 struct slice_plan slices_plan(const cJSON *const *existing, size_t existing_count,
-                              const struct slice_endpoint *wanted, size_t wanted_count)
+                              const struct slice_endpoint *wanted, size_t wanted_count,
+                              size_t max_per_slice)
 {
     struct slice_plan plan = {0};
     struct strmap groups = {0};
@@ -208,6 +224,7 @@ struct slice_plan slices_plan(const cJSON *const *existing, size_t existing_coun
             placeholder = existing[i];
             left++;
             add_change(&plan, SLICE_KEEP, existing[i], NULL, NULL);
+            plan.changes[plan.count - 1].is_reused = true; /* if its labels change */
         } else {
             add_change(&plan, SLICE_DELETE, existing[i], NULL, NULL);
         }
@@ -215,6 +232,7 @@ struct slice_plan slices_plan(const cJSON *const *existing, size_t existing_coun
 
     STRMAP_EACH (entry, &groups) {
         struct port_group *g = entry->value;
+        g->max_per_slice = max_per_slice;
         place_rest(g);
         for (size_t i = 0; i < g->draft_count; i++) {
             struct draft *d = &g->drafts[i];

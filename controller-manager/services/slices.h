@@ -4,9 +4,10 @@
  */
 #pragma once
 #include <cjson/cJSON.h>
+#include <stdbool.h>
 #include <stddef.h>
 
-enum { MAX_ENDPOINTS_PER_SLICE = 100 };
+enum { MAX_ENDPOINTS_PER_SLICE = 100, MAX_MIRRORED_PER_SLICE = 1000 };
 
 struct slice_endpoint {
     cJSON *endpoint; /* discovery.k8s.io/v1 Endpoint */
@@ -19,6 +20,7 @@ struct slice_change {
     const cJSON *old; /* the existing slice; NULL for SLICE_CREATE */
     cJSON *ports;     /* wanted content, owned; NULL for SLICE_KEEP and SLICE_DELETE */
     cJSON *endpoints;
+    bool is_reused; /* the update saves a deletion and a creation: only the name stays */
 };
 struct slice_plan {
     struct slice_change *changes;
@@ -28,6 +30,7 @@ struct slice_plan {
  * empty slice is left as a placeholder, so that everybody sees that the Service has been looked at.
  * Free with slice_plan_clear. */
 struct slice_plan slices_plan(const cJSON *const *existing, size_t existing_count,
-                              const struct slice_endpoint *wanted, size_t wanted_count);
+                              const struct slice_endpoint *wanted, size_t wanted_count,
+                              size_t max_per_slice);
 void slice_plan_clear(struct slice_plan *p);
 #define cleanup_slice_plan __attribute__((cleanup(slice_plan_clear)))

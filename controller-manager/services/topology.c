@@ -1,7 +1,7 @@
 /* Zone hints for Services with topology-mode Auto (KEP-2433). A zone's share of the endpoints
  * follows the allocatable CPU of its ready worker nodes; endpoints leave their own zone to bring
- * others up to their minimum. If some endpoint would be overloaded by more than 20%, no hints are
- * set at all. */
+ * others nearer to theirs. If no distribution keeps the overload of each endpoint within 20%, no
+ * hints are set at all. */
 #include "controller-manager/services/topology.h"
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +10,7 @@
 #include "common/base/sort.h"
 #include "common/api/quantity.h"
 #include "common/base/saturate.h"
+#include "common/program/features.h"
 #include "controller-manager/framework/objects.h"
 
 #define ZONE_LABEL "topology.kubernetes.io/zone"
@@ -25,7 +26,7 @@
 struct zone {
     const char *name;
     int64_t cpu;     /* thousandths, of its nodes */
-    double desired;  /* endpoints: its share */
+    double desired;  /* endpoints: its share, and at least its minimum */
     size_t minimum;  /* with fewer, each of them would have too much */
     size_t assigned; /* endpoints meant for it */
 };
@@ -70,8 +71,7 @@ bool topology_node_changed(const cJSON *old, const cJSON *new_node)
     if (!had || !has)
         return had != has;
     const char *zone = node_zone(old), *other = node_zone(new_node);
-    return node_cpu(old) != node_cpu(new_node) || (zone != NULL) != (other != NULL) ||
-           (zone && strcmp(zone, other) != 0);
+    return (zone != NULL) != (other != NULL) || (zone && strcmp(zone, other) != 0);
 }
 
 static struct zone *find_zone(const struct zones *z, const char *name)
@@ -115,7 +115,7 @@ static bool sum_cpu_by_zone(const struct kube_object_list *nodes, struct zones *
 static size_t round_up(double value)
 {
     size_t whole = (size_t)value;
-    return whole + ((double)whole < value - 1e-9);
+    return whole + ((double)whole < value);
 }
 
 static const char *compute_zone_shares(struct zones *z, size_t endpoints)
@@ -130,8 +130,9 @@ static const char *compute_zone_shares(struct zones *z, size_t endpoints)
         cpu = saturating_add(cpu, z->all[i].cpu);
     for (size_t i = 0; i < z->count; i++) {
         struct zone *zone = &z->all[i];
-        zone->desired = (double)endpoints * (double)zone->cpu / (double)cpu;
-        zone->minimum = round_up(zone->desired / (1 + OVERLOAD));
+        double share = (double)zone->cpu / (double)cpu * (double)endpoints;
+        zone->minimum = round_up(share * (1 / (1 + OVERLOAD)));
+        zone->desired = share > (double)zone->minimum ? share : (double)zone->minimum;
         minimum += zone->minimum;
     }
     if (minimum > endpoints)
@@ -144,7 +145,7 @@ static const char *compute_zone_shares(struct zones *z, size_t endpoints)
 struct assignment {
     const cJSON *address;
     cJSON *endpoint;
-    struct zone *zone; /* NULL: not yet */
+    struct zone *zone; /* NULL: its own, which has no nodes that count */
 };
 
 static int compare_assignments(const void *a, const void *b)
@@ -166,40 +167,8 @@ static void assign(struct assignment *a, struct zone *zone)
     zone->assigned++;
 }
 
-/* The zone that lacks most; the first by name of several. */
-static struct zone *poorest(const struct zones *z)
-{
-    struct zone *found = &z->all[0];
-    for (size_t i = 1; i < z->count; i++)
-        if (surplus(&z->all[i]) < surplus(found) - 1e-9)
-            found = &z->all[i];
-    return found;
-}
-
-/* The zone that lacks most of those with too few; NULL: there are none. */
-static struct zone *receiver(const struct zones *z)
-{
-    struct zone *found = NULL;
-    for (size_t i = 0; i < z->count; i++)
-        if (z->all[i].assigned < z->all[i].minimum &&
-            (!found || surplus(&z->all[i]) < surplus(found) - 1e-9))
-            found = &z->all[i];
-    return found;
-}
-
-/* Who can spare most. */
-static struct zone *giver(const struct zones *z)
-{
-    struct zone *found = NULL;
-    for (size_t i = 0; i < z->count; i++)
-        if (z->all[i].assigned > z->all[i].minimum &&
-            (!found || surplus(&z->all[i]) > surplus(found) + 1e-9))
-            found = &z->all[i];
-    return found;
-}
-
-/* Endpoints are meant for their own zone. Those of zones that have no clients go where most are
- * lacking; then zones that can spare one give, until each has what it needs at least. */
+/* Endpoints are meant for their own zone. Then the zone with the largest surplus gives one to the
+ * zone with the largest deficit, while both are at least a half and one is at least a whole. */
 static void distribute(const struct zones *z, struct assignment *all, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -207,11 +176,15 @@ static void distribute(const struct zones *z, struct assignment *all, size_t cou
         if (own)
             assign(&all[i], own);
     }
-    for (size_t i = 0; i < count; i++)
-        if (!all[i].zone)
-            assign(&all[i], poorest(z));
-    struct zone *to, *from;
-    while ((to = receiver(z)) && (from = giver(z))) {
+    for (;;) {
+        struct zone *from = z->all, *to = z->all;
+        for (struct zone *zone = z->all; zone < z->all + z->count; zone++) {
+            from = surplus(zone) > surplus(from) ? zone : from;
+            to = surplus(zone) < surplus(to) ? zone : to;
+        }
+        double spare = surplus(from), missing = -surplus(to);
+        if (spare < 0.5 || missing < 0.5 || (spare < 1 && missing < 1))
+            return;
         size_t i = count - 1;
         while (all[i].zone != from)
             i--;
@@ -222,6 +195,34 @@ static void distribute(const struct zones *z, struct assignment *all, size_t cou
 static void zones_clear(struct zones *z)
 {
     free(z->all);
+}
+
+bool topology_needs_new_hints(const struct kube_object_list *nodes, const struct kube_object_list *slices,
+                              const char *family)
+{
+    __attribute__((cleanup(zones_clear))) struct zones z = {0};
+    bool known = sum_cpu_by_zone(nodes, &z);
+    size_t hinted = 0;
+    for (size_t i = 0; i < slices->count; i++) {
+        const cJSON *slice = slices->items[i]->json, *endpoint;
+        if (strcmp(json_str_or(slice, "addressType", ""), family) != 0)
+            continue;
+        cJSON_ArrayForEach (endpoint, json_get(slice, "endpoints")) {
+            const char *name = json_str(cJSON_GetArrayItem(json_path(endpoint, "hints.forZones"), 0), "name");
+            struct zone *zone = find_zone(&z, name);
+            hinted += name != NULL;
+            if (zone)
+                zone->assigned++;
+        }
+    }
+    if (!hinted) /* Kubernetes 1.34 tries again only when the Service or its pods change */
+        return emulated_minor() > 34;
+    if (!known || compute_zone_shares(&z, hinted))
+        return true;
+    for (size_t i = 0; i < z.count; i++)
+        if (z.all[i].assigned < z.all[i].minimum)
+            return true;
+    return false;
 }
 
 const char *topology_add_hints(const struct kube_object_list *nodes,
@@ -248,7 +249,7 @@ const char *topology_add_hints(const struct kube_object_list *nodes,
     distribute(&z, all, n);
     for (size_t i = 0; i < n; i++) {
         cJSON *name = cJSON_CreateObject();
-        json_map_set_str(name, "name", all[i].zone->name);
+        json_map_set_str(name, "name", all[i].zone ? all[i].zone->name : json_str(all[i].endpoint, "zone"));
         cJSON_AddItemToArray(json_ensure_array(all[i].endpoint, "hints.forZones"), name);
     }
     return NULL;

@@ -9,8 +9,11 @@
 
 /* Does the Service ask for it? */
 bool topology_wanted(const cJSON *service);
-/* Does a change between these two states of a node change the zones' shares? Either may be NULL. */
+/* Are hints checked again after this change of a node? Either state may be NULL. */
 bool topology_node_changed(const cJSON *old, const cJSON *new_node);
+/* After such a change: do the hints in a Service's slices of this family overload a zone? */
+bool topology_needs_new_hints(const struct kube_object_list *nodes,
+                              const struct kube_object_list *slices, const char *family);
 /* Sets hints.forZones of all ready endpoints, in proportion to the CPUs of the zones. Returns NULL;
  * or, as Kubernetes' event says it, why it has set none. The outcome depends on the nodes and the
  * endpoints, not on their order. */

@@ -452,11 +452,6 @@ START_TEST(endpoints_follow_readiness)
     cluster_add(c, "v1/endpoints",
                 "{\"apiVersion\":\"v1\",\"kind\":\"Endpoints\",\"metadata\":{\"name\":\"own\","
                 "\"namespace\":\"x\"},\"subsets\":[{\"addresses\":[{\"ip\":\"192.0.2.1\"}]}]}");
-    cluster_add(c, "v1/endpoints",
-                "{\"apiVersion\":\"v1\",\"kind\":\"Endpoints\",\"metadata\":{\"name\":\"late\","
-                "\"namespace\":\"x\",\"labels\":{\"endpoints.kubernetes.io/managed-by\":"
-                "\"endpoint-controller\"}}}");
-    fake_eventually(field_is(c, "v1/endpoints", "x", "late", "metadata.name", ""));
     fake_delete(c->api, "v1/services", "x", "web");
     fake_eventually(field_is(c, "v1/endpoints", "x", "web", "metadata.name", ""));
     ck_assert(field_is(c, "v1/endpoints", "x", "own", "metadata.name", "own"));

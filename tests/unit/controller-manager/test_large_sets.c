@@ -20,8 +20,9 @@ static void set_pod(struct cluster *c, struct pods *pods, int i, enum state stat
     cleanup_free char *name = mem_printf("p%d", i);
     cleanup_free char *text = mem_printf(
         "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"%s\",\"namespace\":\"x\","
-        "\"labels\":{\"app\":\"%s\"}},\"spec\":{\"containers\":[{\"ports\":[{\"name\":\"http\","
-        "\"containerPort\":%d}]}]},\"status\":{\"phase\":\"Running\",\"podIP\":\"10.0.%d.%d\","
+        "\"labels\":{\"app\":\"%s\"}},\"spec\":{\"nodeName\":\"n\",\"containers\":[{\"ports\":[{"
+        "\"name\":\"http\",\"containerPort\":%d}]}]},"
+        "\"status\":{\"phase\":\"Running\",\"podIP\":\"10.0.%d.%d\","
         "\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\"}]}}",
         name, state == UNSELECTED ? "other" : "web", i % 7 ? 80 : 81, i / 250, i % 250 + 1,
         state == UNREADY ? "False" : "True");
@@ -37,6 +38,7 @@ static void set_pod(struct cluster *c, struct pods *pods, int i, enum state stat
 static struct cluster *begin(const char *controller, struct pods *pods)
 {
     struct cluster *c = cluster_new();
+    cluster_add(c, "v1/nodes", "{\"kind\":\"Node\",\"metadata\":{\"name\":\"n\"}}");
     for (int i = 0; i < pods->count; i++)
         set_pod(c, pods, i, READY);
     cluster_add(c, "v1/services",
@@ -136,6 +138,27 @@ START_TEST(endpoints_shrink_below_their_capacity)
         change_pods(c, &pods, &seed);
     }
     fake_eventually(endpoints_are_right(c, &pods));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(one_slice_mirrors_a_thousand_addresses_of_a_subset)
+{
+    struct cluster *c = cluster_new();
+    cleanup_buf struct buf text = {0};
+    buf_adds(&text, "{\"kind\":\"Endpoints\",\"metadata\":{\"name\":\"db\",\"namespace\":\"x\"},"
+                    "\"subsets\":[{\"addresses\":[");
+    for (int i = 0; i <= ENDPOINTS_MAX; i++)
+        buf_printf(&text, "%s{\"ip\":\"10.0.%d.%d\"}", i ? "," : "", i / 250, i % 250 + 1);
+    buf_adds(&text, "]}]}");
+    cluster_add(c, "v1/endpoints", buf_str(&text));
+    cluster_add(c, "v1/services", "{\"metadata\":{\"name\":\"db\",\"namespace\":\"x\"}}");
+    cluster_start(c, "endpointslice-mirroring-controller", NULL);
+    fake_eventually(cluster_count(c, SLICES, "x") == 1 && cluster_count(c, "v1/events", "x") == 1);
+    cleanup_json cJSON *slice = cluster_find(c, SLICES, NULL, NULL);
+    cleanup_json cJSON *event = cluster_find(c, "v1/events", NULL, NULL);
+    ck_assert_int_eq(cJSON_GetArraySize(json_get(slice, "endpoints")), ENDPOINTS_MAX);
+    ck_assert_str_eq(json_str_or(event, "reason", ""), "TooManyAddressesToMirror");
     cluster_free(c);
 }
 END_TEST
@@ -252,6 +275,7 @@ int main(void)
     TCase *t = tcase_create("large_sets");
     tcase_set_timeout(t, 120);
     tcase_add_loop_test(t, slices_follow_their_pods, 1, 3);
+    tcase_add_test(t, one_slice_mirrors_a_thousand_addresses_of_a_subset);
     tcase_add_test(t, endpoints_shrink_below_their_capacity);
     tcase_add_test(t, a_large_set_deletes_in_order);
     tcase_add_test(t, a_large_set_counts_available_pods);

@@ -77,7 +77,7 @@ static const struct slice_change *the_change(const struct slice_plan *p, enum sl
 START_TEST(slices_hold_a_hundred_each)
 {
     struct slice_endpoint *w = wanted_list(0, 250);
-    cleanup_slice_plan struct slice_plan p = slices_plan(NULL, 0, w, 250);
+    cleanup_slice_plan struct slice_plan p = slices_plan(NULL, 0, w, 250, MAX_ENDPOINTS_PER_SLICE);
     ck_assert_uint_eq(p.count, 3);
     int sum = 0;
     for (size_t i = 0; i < p.count; i++) {
@@ -92,24 +92,24 @@ END_TEST
 
 START_TEST(a_service_without_pods_has_a_placeholder)
 {
-    cleanup_slice_plan struct slice_plan p = slices_plan(NULL, 0, NULL, 0);
+    cleanup_slice_plan struct slice_plan p = slices_plan(NULL, 0, NULL, 0, MAX_ENDPOINTS_PER_SLICE);
     const struct slice_change *c = the_change(&p, SLICE_CREATE);
     ck_assert_int_eq(cJSON_GetArraySize(c->endpoints), 0);
     cleanup_json cJSON *placeholder =
         parse("{\"metadata\":{\"name\":\"p\"},\"endpoints\":[],\"ports\":[]}");
     const cJSON *existing[] = {placeholder};
-    cleanup_slice_plan struct slice_plan same = slices_plan(existing, 1, NULL, 0);
+    cleanup_slice_plan struct slice_plan same = slices_plan(existing, 1, NULL, 0, MAX_ENDPOINTS_PER_SLICE);
     the_change(&same, SLICE_KEEP);
     ck_assert_uint_eq(same.count, 1);
     /* The first pod takes the placeholder over; the last pod's end leaves one. */
     struct slice_endpoint *w = wanted_list(0, 1);
-    cleanup_slice_plan struct slice_plan first = slices_plan(existing, 1, w, 1);
+    cleanup_slice_plan struct slice_plan first = slices_plan(existing, 1, w, 1, MAX_ENDPOINTS_PER_SLICE);
     ck_assert_ptr_eq(the_change(&first, SLICE_UPDATE)->old, placeholder);
     ck_assert_uint_eq(count_actions(&first, SLICE_DELETE) + count_actions(&first, SLICE_CREATE), 0);
     wanted_free(w, 1);
     cleanup_json cJSON *full = slice("f", 0, 1);
     const cJSON *only[] = {full};
-    cleanup_slice_plan struct slice_plan last = slices_plan(only, 1, NULL, 0);
+    cleanup_slice_plan struct slice_plan last = slices_plan(only, 1, NULL, 0, MAX_ENDPOINTS_PER_SLICE);
     const struct slice_change *u = the_change(&last, SLICE_UPDATE);
     ck_assert_ptr_eq(u->old, full);
     ck_assert_int_eq(cJSON_GetArraySize(u->endpoints), 0);
@@ -121,20 +121,20 @@ START_TEST(unchanged_slices_are_left_alone)
     cleanup_json cJSON *a = slice("a", 0, 100), *b = slice("b", 100, 150);
     const cJSON *existing[] = {a, b};
     struct slice_endpoint *w = wanted_list(0, 150);
-    cleanup_slice_plan struct slice_plan same = slices_plan(existing, 2, w, 150);
+    cleanup_slice_plan struct slice_plan same = slices_plan(existing, 2, w, 150, MAX_ENDPOINTS_PER_SLICE);
     ck_assert_uint_eq(count_actions(&same, SLICE_KEEP), 2);
     ck_assert_uint_eq(same.count, 2);
     wanted_free(w, 150);
     /* One more: into the slice that has room. */
     w = wanted_list(0, 151);
-    cleanup_slice_plan struct slice_plan more = slices_plan(existing, 2, w, 151);
+    cleanup_slice_plan struct slice_plan more = slices_plan(existing, 2, w, 151, MAX_ENDPOINTS_PER_SLICE);
     const struct slice_change *u = the_change(&more, SLICE_UPDATE);
     ck_assert_ptr_eq(u->old, b);
     ck_assert_int_eq(cJSON_GetArraySize(u->endpoints), 51);
     wanted_free(w, 151);
     /* One replaced by another: the slice that must be written anyway takes the new one. */
     w = wanted_list(1, 151);
-    cleanup_slice_plan struct slice_plan swap = slices_plan(existing, 2, w, 150);
+    cleanup_slice_plan struct slice_plan swap = slices_plan(existing, 2, w, 150, MAX_ENDPOINTS_PER_SLICE);
     u = the_change(&swap, SLICE_UPDATE);
     ck_assert_ptr_eq(u->old, a);
     ck_assert_int_eq(cJSON_GetArraySize(u->endpoints), 100);
@@ -148,7 +148,7 @@ START_TEST(a_change_of_readiness_writes_one_slice)
     const cJSON *existing[] = {a};
     struct slice_endpoint *w = wanted_list(0, 3);
     json_set_bool(w[1].endpoint, "conditions.ready", false);
-    cleanup_slice_plan struct slice_plan p = slices_plan(existing, 1, w, 3);
+    cleanup_slice_plan struct slice_plan p = slices_plan(existing, 1, w, 3, MAX_ENDPOINTS_PER_SLICE);
     const struct slice_change *u = the_change(&p, SLICE_UPDATE);
     ck_assert(json_equal(cJSON_GetArrayItem(u->endpoints, 1), w[1].endpoint));
     wanted_free(w, 3);
@@ -159,11 +159,11 @@ START_TEST(other_ports_other_slices)
 {
     struct slice_endpoint *w = wanted_list(0, 2);
     json_set_int(w[1].ports->child, "port", 8080);
-    cleanup_slice_plan struct slice_plan p = slices_plan(NULL, 0, w, 2);
+    cleanup_slice_plan struct slice_plan p = slices_plan(NULL, 0, w, 2, MAX_ENDPOINTS_PER_SLICE);
     ck_assert_uint_eq(count_actions(&p, SLICE_CREATE), 2);
     cleanup_json cJSON *a = slice("a", 0, 2);
     const cJSON *existing[] = {a};
-    cleanup_slice_plan struct slice_plan q = slices_plan(existing, 1, w, 2);
+    cleanup_slice_plan struct slice_plan q = slices_plan(existing, 1, w, 2, MAX_ENDPOINTS_PER_SLICE);
     ck_assert_uint_eq(count_actions(&q, SLICE_UPDATE), 1);
     ck_assert_uint_eq(count_actions(&q, SLICE_CREATE), 1);
     wanted_free(w, 2);
@@ -188,7 +188,7 @@ START_TEST(subsets_are_packed_by_ports)
               "{\"name\":\"https\",\"port\":443,\"protocol\":\"TCP\"}]}]");
     cleanup_free char *text = json_text(s);
     ck_assert_msg(json_equal(s, want), "%s", text);
-    /* An address with other ports is a subset of its own. */
+    /* A port with other addresses is a subset of its own. */
     cleanup_json cJSON *two = subsets_pack(entries, 2);
     ck_assert_int_eq(cJSON_GetArraySize(two), 2);
     cleanup_json cJSON *none = subsets_pack(NULL, 0);

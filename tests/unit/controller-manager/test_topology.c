@@ -18,7 +18,8 @@ static const struct {
     {"a:1 b:1 c:1", "a b c", "a b c"},
     {"a:1 b:1", "a a a a", "a a b b"}, /* a zone without endpoints gets its share */
     {"a:3 b:1", "a b b b", "a b a a"},
-    {"a:1 b:1", "a b c c", "a b a b"}, /* no clients in c */
+    {"a:1 b:1", "a b c c", "a b c c"}, /* no clients in c: nobody has any to spare */
+    {"a:1 b:1", "a a a a a a a b b b b b", "a a a a a a b b b b b b"}, /* although b had its minimum */
     {"a:1", "a a", "Insufficient Node information"},
     {"a:1 b:1", "a", "Insufficient number of endpoints"},
     {"a:1 -:1 b:1", "a b", "Insufficient Node information"},
@@ -107,9 +108,9 @@ START_TEST(hints)
 }
 END_TEST
 
-/* Whatever the zones are, none has fewer endpoints than keeps each below the threshold, and the
- * order in which endpoints come changes nothing. */
-START_TEST(never_overloaded)
+/* Whatever the zones are, the order in which endpoints come changes nothing, and no zone keeps a
+ * whole endpoint more than its share and its minimum while another lacks one. */
+START_TEST(balanced_in_any_order)
 {
     srand((unsigned)_i);
     cleanup_objects struct kube_object_list nodes = {0};
@@ -131,15 +132,17 @@ START_TEST(never_overloaded)
     const char *why = topology_add_hints(&nodes, endpoints, (size_t)count),
                *again = topology_add_hints(&nodes, turned, (size_t)count);
     ck_assert(why == again || strcmp(why, again) == 0);
+    bool has_surplus = false, has_deficit = false;
     for (int z = 0; z < zones && !why; z++) {
         int has = 0;
         for (int i = 0; i < count; i++)
             has += json_str(json_path(endpoints[i].endpoint, "hints.forZones")->child, "name")[0] ==
                    'a' + z;
-        double each = (double)cpu[z] / total * count / has;
-        ck_assert_msg(each <= 1.2 + 1e-9, "%s | %s: %c has %d", buf_str(&n), buf_str(&e), 'a' + z,
-                      has);
+        double share = (double)cpu[z] / total * count;
+        has_surplus |= has >= share + 1 && has >= share / 1.2 + 2;
+        has_deficit |= has <= share - 1;
     }
+    ck_assert_msg(!has_surplus || !has_deficit, "%s | %s", buf_str(&n), buf_str(&e));
     for (int i = 0; i < count; i++) {
         ck_assert(json_equal(endpoints[i].endpoint, turned[count - 1 - i].endpoint));
         cJSON_Delete(endpoints[i].endpoint);
@@ -151,7 +154,7 @@ END_TEST
 START_TEST(which_changes_matter)
 {
     static const char *const states[] = {"a:1", "a:1", "a:2", "b:1", "-:1", "!a:1", "^a:1"};
-    static const bool changed[] = {false, false, true, true, true, true, true};
+    static const bool changed[] = {false, false, false, true, true, true, true};
     for (size_t i = 0; i < ARRAY_LEN(states); i++) {
         cleanup_objects struct kube_object_list old = {0}, new_list = {0};
         nodes_of(states[0], &old);
@@ -169,7 +172,7 @@ int main(void)
     Suite *s = suite_create("topology");
     TCase *t = tcase_create("topology");
     tcase_add_loop_test(t, hints, 0, (int)ARRAY_LEN(cases));
-    tcase_add_loop_test(t, never_overloaded, 0, 200);
+    tcase_add_loop_test(t, balanced_in_any_order, 0, 200);
     tcase_add_test(t, which_changes_matter);
     suite_add_tcase(s, t);
     return suite_run(s);

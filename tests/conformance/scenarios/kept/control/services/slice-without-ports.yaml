@@ -1,0 +1,26 @@
+# A slice without ports is written anew in each sync, so it loses annotations.
+steps:
+- {create: [{kind: Service, metadata: {name: a}, spec: {selector: {app: a}, clusterIP: None}}, {kind: Pod, metadata: {
+          name: p, labels: {app: a}}, spec: {containers: [{name: c, image: 'app:1'}]}}]}
+- {patch: EndpointSlice/a-*, with: {metadata: {annotations: {mine: a}}}}
+- {patch: Service/a, with: {metadata: {annotations: {note: a}}}}
+--- # Kubernetes' result, written by `run record`
+- step: 0
+  "ConfigMap/kube-root-ca.crt": {"createdInStep": 0, "data.ca.crt": "<set>"}
+  "Events/$ID-n1": {"Node.RegisteredNode": "Normal"}
+  "Namespace/$ID": {"createdInStep": 0, "metadata.labels.kubernetes.io/metadata.name": "$ID", "spec.finalizers.0": "kubernetes", "status.phase": "Active"}
+  "Node/$ID-n1": {"createdInStep": 0, "metadata.annotations.node.alpha.kubernetes.io/ttl": "<set>", "metadata.annotations.volumes.kubernetes.io/controller-managed-attach-detach": "true", "metadata.labels.kubernetes.io/hostname": "$ID-n1", "metadata.labels.scenario": "$ID", "metadata.labels.topology.kubernetes.io/region": "$ID", "spec": "{}", "status.allocatable.cpu": "64", "status.allocatable.ephemeral-storage": "100Gi", "status.allocatable.memory": "256Gi", "status.allocatable.pods": "110", "status.capacity.cpu": "64", "status.capacity.ephemeral-storage": "100Gi", "status.capacity.memory": "256Gi", "status.capacity.pods": "110", "status.conditions.Ready.reason": "Scenario", "status.conditions.Ready.status": "True"}
+  "ServiceAccount/default": {"createdInStep": 0}
+- step: 1
+  "EndpointSlice/a-@1": {"addressType": "IPv4", "createdInStep": 1, "endpoints.0.addresses.0": "<ip of p>", "endpoints.0.conditions.ready": true, "endpoints.0.conditions.serving": true, "endpoints.0.conditions.terminating": false, "endpoints.0.nodeName": "$ID-n1", "endpoints.0.targetRef.kind": "Pod", "endpoints.0.targetRef.name": "p", "endpoints.0.targetRef.namespace": "$ID", "endpoints.0.targetRef.uid": "<uid of p>", "metadata.labels.endpointslice.kubernetes.io/managed-by": "endpointslice-controller.k8s.io", "metadata.labels.kubernetes.io/service-name": "a", "metadata.labels.service.kubernetes.io/headless": "", "metadata.ownerReferences.0.apiVersion": "v1", "metadata.ownerReferences.0.blockOwnerDeletion": true, "metadata.ownerReferences.0.controller": true, "metadata.ownerReferences.0.kind": "Service", "metadata.ownerReferences.0.name": "a", "metadata.ownerReferences.0.uid": "<uid of a>"}
+  "Endpoints/a": {"createdInStep": 1, "metadata.labels.endpoints.kubernetes.io/managed-by": "endpoint-controller", "metadata.labels.service.kubernetes.io/headless": "", "subsets.0.addresses.0.ip": "<ip of p>", "subsets.0.addresses.0.nodeName": "$ID-n1", "subsets.0.addresses.0.targetRef.kind": "Pod", "subsets.0.addresses.0.targetRef.name": "p", "subsets.0.addresses.0.targetRef.namespace": "$ID", "subsets.0.addresses.0.targetRef.uid": "<uid of p>"}
+  "Events/p": {"Pod.Scheduled": "Normal"}
+  "Pod/p": {"createdInStep": 1, "metadata.generation": 1, "metadata.labels.app": "a", "spec.containers.0.image": "app:1", "spec.containers.0.imagePullPolicy": "IfNotPresent", "spec.containers.0.name": "c", "spec.nodeName": "$ID-n1", "spec.priority": 0, "spec.restartPolicy": "Always", "spec.tolerations.0.effect": "NoExecute", "spec.tolerations.0.key": "node.kubernetes.io/not-ready", "spec.tolerations.0.operator": "Exists", "spec.tolerations.0.tolerationSeconds": 300, "spec.tolerations.1.effect": "NoExecute", "spec.tolerations.1.key": "node.kubernetes.io/unreachable", "spec.tolerations.1.operator": "Exists", "spec.tolerations.1.tolerationSeconds": 300, "status.conditions.PodScheduled.status": "True", "status.conditions.Ready.status": "True", "status.phase": "Running", "status.qosClass": "BestEffort"}
+  "Service/a": {"createdInStep": 1, "spec.clusterIP": "None", "spec.clusterIPs.0": "None", "spec.internalTrafficPolicy": "Cluster", "spec.ipFamilies.0": "IPv4", "spec.ipFamilyPolicy": "SingleStack", "spec.selector.app": "a", "spec.sessionAffinity": "None", "spec.type": "ClusterIP", "status.loadBalancer": "{}"}
+  "Step": {"result.0": "ok", "result.1": "ok"}
+- step: 2
+  "EndpointSlice/a-@1": {"metadata.annotations.mine": "a"}
+  "Step": {"result.1": null}
+- step: 3
+  "EndpointSlice/a-@1": {"metadata.annotations.mine": null}
+  "Service/a": {"metadata.annotations.note": "a"}
