@@ -8,6 +8,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -84,21 +85,33 @@ static bool item_of(struct gc *gc, const char *uid, struct item *out)
 
 /* --- where an object lives --- */
 
-/* The path of an object by its kind; NULL while the kind is not known. *namespaced may be NULL. */
-static char *path_of(struct gc *gc, const char *api_version, const char *kind, const char *ns,
-                     const char *name, bool *namespaced)
+/* With the lock held. An owner reference may give the kind in lower case. */
+static const struct api_resource *resource_of(struct gc *gc, const char *api_version, const char *kind)
+{
+    const struct api_resource *found = api_resource_of_kind(&gc->resources, api_version, kind);
+    for (size_t i = 0; !found && !strpbrk(kind, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") && i < gc->resources.count; i++)
+        if (strcasecmp(gc->resources.items[i].kind, kind) == 0)
+            found = api_resource_of_kind(&gc->resources, api_version, gc->resources.items[i].kind);
+    return found;
+}
+
+/* The path of an object; NULL while its kind is not known. An owner that is only known from a
+ * reference is looked for in the version that this names, so it is never found to be gone if that
+ * version is not served. *namespaced may be NULL. */
+static char *path_of(struct gc *gc, const struct item *item, bool *namespaced)
 {
     char *path = NULL;
     pthread_mutex_lock(&gc->lock);
-    const struct api_resource *r = api_resource_of_kind(&gc->resources, api_version, kind);
+    const struct api_resource *r = resource_of(gc, item->api_version, item->kind);
     if (r) {
-        path = kube_path_new(r->api_version, r->resource, r->namespaced ? ns : NULL, name, NULL);
+        path = kube_path_new(item->is_virtual ? item->api_version : r->api_version, r->resource,
+                             r->namespaced ? item->ns : NULL, item->name, NULL);
         if (namespaced)
             *namespaced = r->namespaced;
     }
     pthread_mutex_unlock(&gc->lock);
     if (!r)
-        log_debug(2, "Unknown kind in an owner reference", "apiVersion", api_version, "kind", kind);
+        log_debug(2, "Unknown kind in an owner reference", "apiVersion", item->api_version, "kind", item->kind);
     return path;
 }
 
@@ -128,8 +141,7 @@ static bool read_object(struct gc *gc, const char *path, const char *uid, cJSON 
 static bool detach_finalizer(struct gc *gc, const struct item *item, const char *finalizer,
                              struct error **err)
 {
-    cleanup_free char *path =
-        path_of(gc, item->api_version, item->kind, item->ns, item->name, NULL);
+    cleanup_free char *path = path_of(gc, item, NULL);
     if (!path)
         return false;
     for (int attempt = 0;; attempt++) {
@@ -171,7 +183,9 @@ static enum owner_state classify_owner(struct gc *gc, const struct item *item, c
     if (absent == GC_CONFIRMED_ABSENT)
         return OWNER_DANGLING;
     bool namespaced = false;
-    cleanup_free char *path = path_of(gc, api_version, kind, item->ns, name, &namespaced);
+    const struct item named = {
+        .api_version = api_version, .kind = kind, .ns = item->ns, .name = (char *)name, .is_virtual = true};
+    cleanup_free char *path = path_of(gc, &named, &namespaced);
     if (!path) /* the objects of a deleted CRD cannot be asked for */
         return absent == GC_SEEN_DELETED ? OWNER_DANGLING : OWNER_UNKNOWN;
     if (namespaced && !*item->ns)
@@ -191,18 +205,20 @@ static enum owner_state classify_owner(struct gc *gc, const struct item *item, c
                                                                                    : OWNER_SOLID;
 }
 
-/* Takes owners out that are gone or going, as long as there is one that stays. */
+/* Takes out every reference to one of these UIDs. */
 static bool drop_owner_references(struct gc *gc, const char *path, const cJSON *live,
-                                  const bool *keep, struct error **err)
+                                  const struct strmap *dropped, struct error **err)
 {
     cleanup_json cJSON *patch = cJSON_CreateObject();
     json_set_str(patch, "metadata.uid", meta_uid(live));
     json_set_str(patch, "metadata.resourceVersion", json_str(live, "metadata.resourceVersion"));
     cJSON *kept = json_ensure_array(patch, "metadata.ownerReferences");
-    const cJSON *ref;
-    size_t i = 0;
-    cJSON_ArrayForEach(ref, json_path(live, "metadata.ownerReferences")) if (keep[i++])
-        cJSON_AddItemToArray(kept, json_dup(ref));
+    const cJSON *ref, *refs = json_path(live, "metadata.ownerReferences");
+    cJSON_ArrayForEach (ref, refs)
+        if (!strmap_has(dropped, json_str(ref, "uid")))
+            cJSON_AddItemToArray(kept, json_dup(ref));
+    if (cJSON_GetArraySize(kept) == cJSON_GetArraySize(refs))
+        return true;
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = kube_merge_patch(gc->deletions->client, path, patch, &e);
     return answer || is_object_gone(e) || set_error(err, &e);
@@ -243,23 +259,6 @@ static bool process_waiting_owner(struct gc *gc, const struct item *item, struct
     return !n || count > 0 || detach_finalizer(gc, item, FINALIZER_FOREGROUND, err);
 }
 
-/* An owner stands in the same namespace or in none: who named one of elsewhere is told. */
-static void tell_of_foreign_owner(struct gc *gc, const struct item *item, const cJSON *live,
-                                  const cJSON *ref)
-{
-    const char *uid = json_str_or(ref, "uid", "");
-    pthread_mutex_lock(&gc->lock);
-    const struct gc_node *owner = gc_graph_node(&gc->graph, uid);
-    bool foreign = owner && !owner->is_virtual && *owner->ns && strcmp(owner->ns, item->ns) != 0;
-    pthread_mutex_unlock(&gc->lock);
-    if (foreign)
-        recorder_event(gc->recorder, live, "Warning", "OwnerRefInvalidNamespace",
-                       "ownerRef [%s/%s, namespace: %s, name: %s, uid: %s] does not exist in "
-                       "namespace \"%s\"",
-                       json_str_or(ref, "apiVersion", ""), json_str_or(ref, "kind", ""), item->ns,
-                       json_str_or(ref, "name", ""), uid, item->ns);
-}
-
 static bool was_orphaned_by(struct gc *gc, const cJSON *live, const cJSON *ref)
 {
     pthread_mutex_lock(&gc->lock);
@@ -272,37 +271,31 @@ static bool collect_if_unowned(struct gc *gc, const struct item *item, const cha
                                const cJSON *live, struct error **err)
 {
     const cJSON *refs = json_path(live, "metadata.ownerReferences"), *ref;
-    size_t count = cJSON_IsArray(refs) ? (size_t)cJSON_GetArraySize(refs) : 0, i = 0;
-    if (!count)
+    if (!cJSON_GetArraySize(refs))
         return true;
-    size_t solid = 0, dangling = 0, waiting = 0;
-    bool orphaned = false;
-    cleanup_free bool *keep = mem_alloc(count * sizeof(*keep));
+    bool solid = false, waiting = false, orphaned = false;
+    cleanup_strmap struct strmap leaving = {0}; /* UIDs */
     cJSON_ArrayForEach(ref, refs)
     {
         switch (classify_owner(gc, item, ref, err)) {
         case OWNER_SOLID:
-            keep[i] = true;
-            solid++;
-            break;
+            solid = true;
+            continue;
         case OWNER_DANGLING:
-            tell_of_foreign_owner(gc, item, live, ref);
-            dangling++;
             orphaned |= was_orphaned_by(gc, live, ref);
             break;
         case OWNER_WAITING:
-            waiting++;
+            waiting = true;
             break;
         case OWNER_INVALID:
-            tell_of_foreign_owner(gc, item, live, ref);
             return true;
         case OWNER_UNKNOWN:
             return false;
         }
-        i++;
+        strmap_add(&leaving, json_str_or(ref, "uid", ""));
     }
     if (solid || orphaned)
-        return !dangling && !waiting ? true : drop_owner_references(gc, path, live, keep, err);
+        return drop_owner_references(gc, path, live, &leaving, err);
     if (waiting && item->dependents_wait)
         return unblock_owners_and_delete(gc, path, live, err);
     if (waiting && item->has_dependents)
@@ -338,10 +331,11 @@ static bool reconcile_deletion(struct controller *c, const char *key, struct err
     if (item.being_deleted && !item.deleting_dependents && !verifies)
         return true;
     bool namespaced = true;
-    cleanup_free char *path =
-        path_of(gc, item.api_version, item.kind, item.ns, item.name, &namespaced);
+    cleanup_free char *path = path_of(gc, &item, &namespaced);
     if (!path)
         return false;
+    if (namespaced && !*item.ns)
+        return true; /* the invalid owner of a cluster-scoped object: there is nowhere to look */
     cleanup_json cJSON *live = NULL;
     if (!read_object(gc, path, item.uid, &live, err))
         return false;
@@ -372,27 +366,19 @@ static bool orphan_one(void *ctx, int i, struct error **err)
 {
     struct orphaning *x = ctx;
     const struct item *d = &x->dependents[i];
-    cleanup_free char *path = path_of(x->gc, d->api_version, d->kind, d->ns, d->name, NULL);
+    cleanup_free char *path = path_of(x->gc, d, NULL);
     if (!path) {
         error_setf(err, "unknown kind %s", d->kind);
         return false;
     }
+    cleanup_strmap struct strmap owner = {0};
+    strmap_add(&owner, x->owner_uid);
     for (int attempt = 0;; attempt++) {
         cleanup_error struct error *e = NULL;
         cleanup_json cJSON *live = NULL;
         if (!read_object(x->gc, path, d->uid, &live, err))
             return false;
-        const cJSON *refs = json_path(live, "metadata.ownerReferences"), *ref;
-        size_t count = cJSON_IsArray(refs) ? (size_t)cJSON_GetArraySize(refs) : 0, at = 0;
-        cleanup_free bool *keep = mem_alloc((count + 1) * sizeof(*keep));
-        bool found = false;
-        cJSON_ArrayForEach(ref, refs)
-        {
-            keep[at] = strcmp(json_str_or(ref, "uid", ""), x->owner_uid) != 0;
-            found = found || !keep[at];
-            at++;
-        }
-        if (!found || drop_owner_references(x->gc, path, live, keep, &e))
+        if (drop_owner_references(x->gc, path, live, &owner, &e))
             return true;
         if (!kube_error_is(e, "Conflict") || attempt == FINALIZER_ATTEMPTS)
             return set_error(err, &e);
@@ -449,6 +435,23 @@ static void on_look(void *userdata, const struct gc_node *node, int kind)
     }
     cleanup_free char *key = mem_printf(VIRTUAL_PREFIX "%s", node->uid);
     workqueue_add(gc->deletions->queue, key);
+}
+
+static void on_foreign_owner(void *userdata, const struct gc_edge *edge)
+{
+    struct gc *gc = userdata;
+    const struct gc_node *n = edge->dependent;
+    const struct gc_owner *ref = edge->reference;
+    cleanup_json cJSON *dependent = cJSON_CreateObject();
+    json_set_str(dependent, "apiVersion", n->api_version);
+    json_set_str(dependent, "kind", n->kind);
+    json_set_str(dependent, "metadata.name", n->name);
+    json_set_str(dependent, "metadata.uid", n->uid);
+    if (*n->ns)
+        json_set_str(dependent, "metadata.namespace", n->ns);
+    recorder_event(gc->recorder, dependent, "Warning", "OwnerRefInvalidNamespace",
+                   "ownerRef [%s/%s, namespace: %s, name: %s, uid: %s] does not exist in namespace \"%s\"",
+                   ref->api_version, ref->kind, n->ns, ref->name, ref->uid, n->ns);
 }
 
 static void on_object(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -582,6 +585,7 @@ static void wait_for_monitors(struct gc *gc)
         thread_cond_wait_until(&gc->changed, &gc->lock, time_monotonic_ms() + 20);
     }
     gc->synced = true;
+    gc->graph.is_loading = false;
     pthread_cond_broadcast(&gc->changed);
     pthread_mutex_unlock(&gc->lock);
 }
@@ -618,7 +622,9 @@ static void setup_garbage_collector(struct controller *c)
     gc->recorder = manager_recorder(c->manager, "garbage-collector-controller");
     pthread_mutex_init(&gc->lock, NULL);
     thread_cond_init(&gc->changed);
+    gc->graph.is_loading = true;
     gc->graph.look = on_look;
+    gc->graph.report_foreign_owner = on_foreign_owner;
     gc->graph.userdata = gc;
     const char *api_version, *resource;
     struct informer *i;

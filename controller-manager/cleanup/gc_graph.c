@@ -84,8 +84,7 @@ static void enqueue_node(struct gc_graph *g, const struct gc_node *n, int kind)
 static char *identity_text(const char *api_version, const char *kind, const char *ns,
                            const char *name, const char *uid)
 {
-    int group_length = strchr(api_version, '/') ? (int)strcspn(api_version, "/") : 0;
-    return mem_printf("%.*s|%s|%s|%s|%s", group_length, api_version, kind, ns, name, uid);
+    return mem_printf("%s|%s|%s|%s|%s", api_version, kind, ns, name, uid);
 }
 
 void gc_graph_note_absent_owner(struct gc_graph *g, const char *api_version, const char *kind,
@@ -145,10 +144,14 @@ static struct gc_edge **find_edge(struct gc_edge **link, const char *owner_uid)
 }
 
 /* Does the dependent give its owner other coordinates than it has? The API tells who is right. */
-static bool is_mistaken(const struct gc_edge *e, const struct gc_node *owner)
+static void check_coordinates(struct gc_graph *g, const struct gc_edge *e, const struct gc_node *owner)
 {
-    return strcmp(owner->name, e->reference->name) != 0 || strcmp(owner->kind, e->reference->kind) != 0 ||
-           (*owner->ns && strcmp(owner->ns, e->dependent->ns) != 0);
+    bool is_elsewhere = (*owner->ns || owner->is_virtual) && strcmp(owner->ns, e->dependent->ns) != 0;
+    if (is_elsewhere && !owner->is_virtual && g->report_foreign_owner)
+        g->report_foreign_owner(g->userdata, e);
+    if (is_elsewhere || strcmp(owner->name, e->reference->name) != 0 || strcmp(owner->kind, e->reference->kind) != 0 ||
+        (owner->is_virtual && strcmp(owner->api_version, e->reference->api_version) != 0))
+        enqueue_node(g, e->dependent, GC_LOOK_DELETE);
 }
 
 static struct gc_edge *add_to_owner(struct gc_graph *g, struct gc_node *n, const cJSON *ref)
@@ -166,8 +169,11 @@ static struct gc_edge *add_to_owner(struct gc_graph *g, struct gc_node *n, const
         set_coordinates(g, owner, o->api_version, o->kind, n->ns, o->name);
         owner->is_virtual = true;
         enqueue_node(g, owner, GC_LOOK_VIRTUAL);
-    } else if (!owner->is_virtual && ((owner->deleting_dependents && o->blocks) || is_mistaken(e, owner))) {
-        enqueue_node(g, n, GC_LOOK_DELETE);
+    } else {
+        owner->has_late_dependents |= owner->deleting_dependents && o->blocks;
+        if (owner->deleting_dependents && g->is_loading)
+            enqueue_node(g, n, GC_LOOK_DELETE);
+        check_coordinates(g, e, owner);
     }
     return e;
 }
@@ -182,12 +188,17 @@ static void remove_from_owner(struct gc_graph *g, struct gc_edge *e)
     e->next = e->previous = NULL;
 }
 
-/* The last dependent that held up its owner's deletion wakes the owner. */
+/* The last dependent that held up its owner's deletion wakes the owner. As in Kubernetes, those that
+ * came late are deleted when another one goes. */
 static void wake_unblocked_owner(struct gc_graph *g, const char *owner_uid)
 {
-    const struct gc_node *owner = gc_graph_node(g, owner_uid);
+    struct gc_node *owner = gc_graph_node(g, owner_uid);
     if (!owner || !owner->deleting_dependents)
         return;
+    for (const struct gc_edge *e = owner->dependents; e && owner->has_late_dependents; e = e->next)
+        if (e->reference->blocks)
+            enqueue_node(g, e->dependent, GC_LOOK_DELETE);
+    owner->has_late_dependents = false;
     for (const struct gc_edge *e = owner->dependents; e; e = e->next)
         if (e->reference->blocks)
             return;
@@ -198,12 +209,15 @@ static void update_edge(struct gc_graph *g, struct gc_edge *e, const cJSON *ref)
 {
     struct gc_owner *old = e->reference;
     e->reference = share_reference(g, ref, e);
+    struct gc_node *owner = gc_graph_node(g, old->uid);
+    if (owner && owner->deleting_dependents && !old->blocks && e->reference->blocks)
+        owner->has_late_dependents = true;
     if (old->blocks && !e->reference->blocks)
         wake_unblocked_owner(g, old->uid);
     release_reference(old);
 }
 
-/* Of several references to one uid, the first counts. */
+/* Of several references to one uid, the first counts, or the first that blocks. */
 static void replace_owners(struct gc_graph *g, struct gc_node *n, const cJSON *object)
 {
     const cJSON *refs = json_path(object, "metadata.ownerReferences");
@@ -212,6 +226,8 @@ static void replace_owners(struct gc_graph *g, struct gc_node *n, const cJSON *o
     for (const cJSON *ref = cJSON_IsArray(refs) ? refs->child : NULL; ref; ref = ref->next) {
         const char *uid = json_str_or(ref, "uid", "");
         struct gc_edge **now = find_edge(&n->owners, uid), **old = find_edge(&before, uid);
+        if (*now && !(*now)->reference->blocks && json_bool(ref, "blockOwnerDeletion", false))
+            update_edge(g, *now, ref);
         if (!*uid || *now)
             continue;
         if (*old) {
@@ -260,15 +276,6 @@ static void note_transitions(struct gc_graph *g, struct gc_node *n, const cJSON 
     }
 }
 
-/* Dependents of a virtual node that gave it other coordinates than it really has: their owner does
- * not exist. */
-static void look_at_mistaken_dependents(struct gc_graph *g, const struct gc_node *n)
-{
-    for (const struct gc_edge *e = n->dependents; e; e = e->next)
-        if (is_mistaken(e, n))
-            enqueue_node(g, e->dependent, GC_LOOK_DELETE);
-}
-
 void gc_graph_observe(struct gc_graph *g, const cJSON *old, const cJSON *object)
 {
     const char *uid = meta_uid(object);
@@ -281,7 +288,8 @@ void gc_graph_observe(struct gc_graph *g, const cJSON *old, const cJSON *object)
         n->is_virtual = false;
         set_coordinates(g, n, json_str_or(object, "apiVersion", ""), json_str_or(object, "kind", ""),
                         meta_ns(object), meta_name(object));
-        look_at_mistaken_dependents(g, n);
+        for (const struct gc_edge *e = n->dependents; e; e = e->next)
+            check_coordinates(g, e, n);
     }
     replace_owners(g, n, object);
     note_transitions(g, n, old, object);

@@ -37,14 +37,18 @@ struct gc_node {
     bool is_virtual;
     bool being_deleted;       /* has a deletionTimestamp */
     bool deleting_dependents; /* ... and waits for its dependents to go first */
+    bool has_late_dependents; /* ... some of which came after that, and have not been queued */
 };
 
 struct gc_graph {
     struct strmap nodes;    /* uid -> struct gc_node */
     struct strmap interned; /* text -> the same text, owned by the map's key */
     struct strmap absent;   /* identity -> enum gc_absence */
+    bool is_loading;        /* the order of events says nothing about that of the objects */
     /* Whom to look at; called with the lock held. kind_of_look: */
     void (*look)(void *userdata, const struct gc_node *node, int kind_of_look);
+    /* The edge's owner exists, but in another namespace than the dependent's. May be NULL. */
+    void (*report_foreign_owner)(void *userdata, const struct gc_edge *edge);
     void *userdata;
 };
 enum { GC_LOOK_DELETE, GC_LOOK_ORPHAN, GC_LOOK_VIRTUAL };

@@ -129,6 +129,17 @@ START_TEST(a_foreground_deletion_waits_only_for_dependents_that_block_it)
 }
 END_TEST
 
+START_TEST(the_namespaced_owner_of_a_cluster_scoped_object_is_not_looked_for)
+{
+    struct cluster *c = new_cluster();
+    cluster_failing = "GET /api/v1/configmaps/";
+    add_owner(c, NODES, "n1", MAPS, "x/absent", true);
+    start_collector(c);
+    fake_consistently(cluster_failures == 0 && is_alive(c, NODES, "n1"));
+    cluster_free(c);
+}
+END_TEST
+
 START_TEST(objects_that_own_each_other_are_deleted)
 {
     struct cluster *c = new_cluster();
@@ -422,6 +433,7 @@ int main(void)
     tcase_set_timeout(t, 60);
     tcase_add_test(t, an_object_goes_when_it_has_no_owner_left);
     tcase_add_test(t, a_foreground_deletion_waits_only_for_dependents_that_block_it);
+    tcase_add_test(t, the_namespaced_owner_of_a_cluster_scoped_object_is_not_looked_for);
     tcase_add_test(t, objects_that_own_each_other_are_deleted);
     tcase_add_test(t, a_dependent_is_deleted_as_its_own_finalizer_says);
     tcase_add_loop_test(t, the_collector_repeats_a_failed_request_before_it_goes_on, 0,

@@ -163,6 +163,19 @@ START_TEST(foreground_deletion_waits_for_blocking_dependents)
 }
 END_TEST
 
+START_TEST(a_dependent_that_is_listed_after_its_waiting_owner_is_not_late)
+{
+    struct gc_graph *g = graph();
+    cleanup_json cJSON *rs = object("ReplicaSet", "rs", NULL, false, DELETING("foregroundDeletion")),
+                       *pod = object("Pod", "pod", "rs", false, "");
+    g->is_loading = _i;
+    gc_graph_observe(g, NULL, rs);
+    gc_graph_observe(g, NULL, pod);
+    expect_looks(_i ? "delete:rs delete:pod" : "delete:rs");
+    end(g);
+}
+END_TEST
+
 START_TEST(unblocking_and_disowning_wake_the_owner)
 {
     struct gc_graph *g = graph();
@@ -238,7 +251,7 @@ START_TEST(edges_follow_random_changes)
             json_set_str(ref, "uid", (char[]){(char)('0' + owner), 0});
             json_set_bool(ref, "blockOwnerDeletion", blocks);
             cJSON_AddItemToArray(json_ensure_array(o, "metadata.ownerReferences"), ref);
-            blocked[i] |= blocks << owner & ~owners[i];
+            blocked[i] |= blocks << owner;
             owners[i] |= 1U << owner;
         }
         for (int owner = 0; owner < UIDS; owner++)
@@ -265,6 +278,7 @@ int main(void)
     tcase_add_test(t, an_owner_that_never_was);
     tcase_add_test(t, dependents_that_disagree_on_an_absent_owner);
     tcase_add_test(t, foreground_deletion_waits_for_blocking_dependents);
+    tcase_add_loop_test(t, a_dependent_that_is_listed_after_its_waiting_owner_is_not_late, 0, 2);
     tcase_add_test(t, unblocking_and_disowning_wake_the_owner);
     tcase_add_test(t, orphaning_is_asked_for_once);
     tcase_add_loop_test(t, edges_follow_random_changes, 1, 5);
