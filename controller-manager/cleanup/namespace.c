@@ -7,14 +7,16 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 #include "common/base/strmap.h"
+#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/framework/discovery.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/framework/requests.h"
 
-enum { FINALIZER_ESTIMATE_S = 15, PAGE = 500 };
+enum { FINALIZER_ESTIMATE_S = 15, RECHECK_MS = 200, PAGE = 500 };
 
 struct namespaces {
     struct informer *namespaces, *pods;
@@ -27,29 +29,28 @@ struct namespaces {
 struct pass {
     struct kube_client *client;
     const char *ns;
-    struct buf remaining, finalizers, failures; /* for the conditions' messages */
-    struct error *discovery_failure;
-    int discovery_failures, failure_count;
-    int64_t remaining_count;
+    int64_t deleted_at; /* the namespace's deletionTimestamp */
+    /* Items of the conditions' messages. */
+    struct strmap remaining, failures, finalizer_counts, stale_versions;
+    struct error *discovery_failure, *first_failure;
+    bool has_pods;
     int64_t estimate_s; /* when it is worth while to look again */
-    struct strmap finalizer_counts;
-    struct error *first_failure;
 };
 
 static void pass_clear(struct pass *p)
 {
-    buf_free(&p->remaining);
-    buf_free(&p->finalizers);
-    buf_free(&p->failures);
+    strmap_clear(&p->remaining, NULL);
+    strmap_clear(&p->failures, NULL);
+    strmap_clear(&p->stale_versions, NULL);
+    strmap_clear(&p->finalizer_counts, NULL);
     error_free(p->discovery_failure);
     error_free(p->first_failure);
-    strmap_clear(&p->finalizer_counts, NULL);
 }
 #define cleanup_pass __attribute__((cleanup(pass_clear)))
 
 static void note_failure(struct pass *p, struct error *e)
 {
-    buf_printf(&p->failures, "%s%s", p->failure_count++ ? ", " : "", error_message(e));
+    strmap_add(&p->failures, error_message(e));
     error_move(p->first_failure ? NULL : &p->first_failure, e);
 }
 
@@ -137,6 +138,7 @@ static bool delete_all(struct pass *p, const struct api_resource *r)
 static void count_remaining(struct pass *p, const struct api_resource *r)
 {
     int64_t n = 0, estimate = 0;
+    bool has_finalizers = false;
     bool pods = strcmp(r->resource, "pods") == 0 && !*r->group;
     char *token = NULL;
     do {
@@ -149,9 +151,8 @@ static void count_remaining(struct pass *p, const struct api_resource *r)
             {
                 if (!cJSON_IsString(f))
                     continue;
-                intptr_t count = (intptr_t)strmap_get(&p->finalizer_counts, f->valuestring);
-                strmap_put(&p->finalizer_counts, f->valuestring, (void *)(count + 1));
-                estimate = estimate < FINALIZER_ESTIMATE_S ? FINALIZER_ESTIMATE_S : estimate;
+                strmap_count(&p->finalizer_counts, f->valuestring, 1);
+                has_finalizers = true;
             }
             int64_t grace = pods ? json_int(item, "metadata.deletionGracePeriodSeconds", 0) : 0;
             estimate = grace > estimate ? grace : estimate;
@@ -159,9 +160,16 @@ static void count_remaining(struct pass *p, const struct api_resource *r)
     } while (token);
     if (!n)
         return;
-    buf_printf(&p->remaining, "%s%s.%s has %lld resource instances", p->remaining.len ? ", " : "",
-               r->resource, r->group, (long long)n);
-    p->remaining_count += n;
+    cleanup_free char *text = mem_printf("%s.%s has %lld resource instances", r->resource, r->group, (long long)n);
+    strmap_add(&p->remaining, text);
+    p->has_pods |= pods;
+    if (has_finalizers) {
+        estimate = estimate < FINALIZER_ESTIMATE_S ? FINALIZER_ESTIMATE_S : estimate;
+    } else if (pods && time_now_seconds() > p->deleted_at + estimate) {
+        cleanup_free char *overdue =
+            mem_printf("unexpected items still remain in namespace: %s for gvr: /v1, Resource=pods", p->ns);
+        strmap_add(&p->failures, overdue);
+    }
     p->estimate_s = estimate > p->estimate_s ? estimate : p->estimate_s;
 }
 
@@ -187,17 +195,18 @@ static bool is_pods(const struct api_resource *r)
 static void empty_namespace(struct pass *p)
 {
     cleanup_resources struct api_resources resources = {0};
-    if (!discover_resources(p->client, &resources, &p->discovery_failure)) {
-        p->discovery_failures = 1;
-    } else if (resources.failed) {
-        p->discovery_failures = resources.failed_count;
+    if (discover_resources(p->client, &resources, &p->discovery_failure) && resources.failed) {
+        STRMAP_EACH (version, &resources.failed_versions) {
+            cleanup_free char *text = mem_printf("%s: stale GroupVersion discovery: %s", version->key, version->key);
+            strmap_add(&p->stale_versions, text);
+        }
         error_move(&p->discovery_failure, resources.failed);
         resources.failed = NULL;
     }
     for (size_t i = 0; i < resources.count; i++)
         if (is_pods(&resources.items[i]) && deletable(&resources.items[i]))
             empty_resource(p, &resources.items[i]);
-    if (p->remaining_count || p->failure_count)
+    if (p->has_pods || p->first_failure)
         return; /* what pods may need while they end stays until they have */
     for (size_t i = 0; i < resources.count; i++) {
         const struct api_resource *r = &resources.items[i];
@@ -213,20 +222,38 @@ static void empty_namespace(struct pass *p)
 
 /* --- conditions --- */
 
+/* The caller frees it. */
+static char *sorted_message(const char *heading, const struct strmap *items)
+{
+    cleanup_free const char **texts = mem_alloc((items->count + 1) * sizeof(*texts));
+    size_t count = 0;
+    STRMAP_EACH (item, items)
+        texts[count++] = item->key;
+    array_sort(texts, count, sizeof(*texts), text_compare);
+    struct buf message = {0};
+    buf_adds(&message, heading);
+    for (size_t i = 0; i < count; i++)
+        buf_printf(&message, "%s%s", i ? ", " : ": ", texts[i]);
+    return buf_take(&message);
+}
+
 static void set_conditions(struct pass *p, cJSON *conditions)
 {
-    STRMAP_EACH (entry, &p->finalizer_counts)
-        buf_printf(&p->finalizers, "%s%s in %lld resource instances", p->finalizers.len ? ", " : "",
-                   entry->key, (long long)(intptr_t)entry->value);
-    cleanup_free char *discovery =
-        mem_printf("Discovery failed for some groups, %d failing: %s", p->discovery_failures,
-                   error_message(p->discovery_failure));
-    cleanup_free char *content = mem_printf("Failed to delete all resource types, %d remaining: %s",
-                                            p->failure_count, buf_str(&p->failures));
-    cleanup_free char *remaining =
-        mem_printf("Some resources are remaining: %s", buf_str(&p->remaining));
-    cleanup_free char *finalizers = mem_printf(
-        "Some content in the namespace has finalizers remaining: %s", buf_str(&p->finalizers));
+    cleanup_strmap struct strmap counted = {0};
+    STRMAP_EACH (entry, &p->finalizer_counts) {
+        cleanup_free char *text = mem_printf("%s in %lld resource instances", entry->key, (long long)entry->number);
+        strmap_add(&counted, text);
+    }
+    cleanup_free char *failing =
+        mem_printf("Discovery failed for some groups, %zu failing: unable to retrieve the complete list of server APIs",
+                   p->stale_versions.count);
+    cleanup_free char *discovery = p->stale_versions.count ? sorted_message(failing, &p->stale_versions)
+                                                           : mem_strdup(error_message(p->discovery_failure));
+    cleanup_free char *failed = mem_printf("Failed to delete all resource types, %zu remaining", p->failures.count);
+    cleanup_free char *content = sorted_message(failed, &p->failures);
+    cleanup_free char *remaining = sorted_message("Some resources are remaining", &p->remaining);
+    cleanup_free char *finalizers = sorted_message("Some content in the namespace has finalizers remaining", &counted);
+    bool has_totals = !p->has_pods; /* Kubernetes reports what remains only once the pods are gone */
     const struct {
         const char *type;
         bool bad;
@@ -236,11 +263,11 @@ static void set_conditions(struct pass *p, cJSON *conditions)
          discovery, "ResourcesDiscovered", "All resources successfully discovered"},
         {"NamespaceDeletionGroupVersionParsingFailure", false, "GroupVersionParsingFailed", "",
          "ParsedGroupVersions", "All legacy kube types successfully parsed"},
-        {"NamespaceDeletionContentFailure", p->failure_count > 0, "ContentDeletionFailed", content,
+        {"NamespaceDeletionContentFailure", p->failures.count > 0, "ContentDeletionFailed", content,
          "ContentDeleted", "All content successfully deleted, may be waiting on finalization"},
-        {"NamespaceContentRemaining", p->remaining_count > 0, "SomeResourcesRemain", remaining,
+        {"NamespaceContentRemaining", has_totals && p->remaining.count, "SomeResourcesRemain", remaining,
          "ContentRemoved", "All content successfully removed"},
-        {"NamespaceFinalizersRemaining", p->finalizers.len > 0, "SomeFinalizersRemain", finalizers,
+        {"NamespaceFinalizersRemaining", has_totals && counted.count, "SomeFinalizersRemain", finalizers,
          "ContentHasNoFinalizers", "All content-preserving finalizers finished"},
     };
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
@@ -267,12 +294,14 @@ static bool write_conditions(struct controller *c, struct pass *p, cJSON **live,
 
 static bool finalize(struct controller *c, cJSON *live, struct error **err)
 {
-    cJSON *kept = cJSON_CreateArray();
-    const cJSON *f;
-    cJSON_ArrayForEach(
-        f, json_path(live, "spec.finalizers")) if (cJSON_IsString(f) &&
-                                                   strcmp(f->valuestring, "kubernetes") != 0)
-        cJSON_AddItemToArray(kept, json_dup(f));
+    const cJSON *finalizers = json_path(live, "spec.finalizers"), *f;
+    cleanup_free const char **others = mem_alloc(((size_t)cJSON_GetArraySize(finalizers) + 1) * sizeof(*others));
+    size_t count = 0;
+    cJSON_ArrayForEach (f, finalizers)
+        if (cJSON_IsString(f) && strcmp(f->valuestring, "kubernetes") != 0)
+            others[count++] = f->valuestring;
+    array_sort(others, count, sizeof(*others), text_compare); /* as Kubernetes leaves them */
+    cJSON *kept = cJSON_CreateStringArray(others, (int)count);
     json_set(live, "spec.finalizers", kept);
     cleanup_free char *path = kube_path_new("v1", "namespaces", NULL, meta_name(live), "finalize");
     cleanup_error struct error *e = NULL;
@@ -311,20 +340,23 @@ static bool sync_namespace(struct controller *c, const char *key, struct error *
     if (!meta_deleting(live) || !finalizers || !finalizers->child)
         return true;
     int64_t age = age_of_deletion(s, meta_uid(live));
-    cleanup_pass struct pass p = {.client = c->client, .ns = key};
+    cleanup_pass struct pass p = {
+        .client = c->client, .ns = key, .deleted_at = json_time(live, "metadata.deletionTimestamp", 0)};
     empty_namespace(&p);
     if (!write_conditions(c, &p, &live, err))
         return false;
-    if (p.failure_count || p.discovery_failure) {
+    if (p.first_failure || p.discovery_failure) {
         struct error **first = p.first_failure ? &p.first_failure : &p.discovery_failure;
         error_move(err, *first);
         *first = NULL;
         return false;
     }
-    if (p.remaining_count) {
-        log_debug(2, "Content remaining in namespace", "namespace", key, "resources",
-                  buf_str(&p.remaining));
-        int64_t wait_ms = p.estimate_s ? (p.estimate_s / 2 + 1) * 1000 : 200;
+    if (p.remaining.count) {
+        log_debug(2, "Content remaining in namespace", "namespace", key, "first", p.remaining.first->key);
+        int64_t wait_ms = p.estimate_s ? (p.estimate_s / 2 + 1) * 1000 : RECHECK_MS;
+        /* Most finalizers are removed within moments. */
+        if (!p.has_pods && age + RECHECK_MS < wait_ms)
+            wait_ms = age + RECHECK_MS;
         workqueue_add_after(c->queue, key, wait_ms); /* the last pod's end wakes us earlier */
         return true;
     }
