@@ -10,6 +10,7 @@ const struct controller_type *const all_controllers[] = {
     &taint_eviction_controller,
     &node_ipam_controller,
     &serviceaccount_controller,
+    &token_secret_controller,
     &clusterrole_aggregation_controller,
     &root_ca_publisher,
     &namespace_controller,

@@ -52,48 +52,29 @@ static char *sign(const char *ns, const char *secret, const char *account, const
     return jwt_sign(token_keys(), claims, NULL);
 }
 
-/* The account's end is the Secret's. */
-static void set_owner(cJSON *secret, const char *account, const char *uid)
-{
-    const cJSON *ref;
-    cJSON *owners = json_ensure_array(secret, "metadata.ownerReferences");
-    cJSON_ArrayForEach (ref, owners) {
-        if (!strcmp(json_str_or(ref, "uid", ""), uid))
-            return;
-    }
-    cJSON *owner = cJSON_CreateObject();
-    json_map_set_str(owner, "apiVersion", "v1");
-    json_map_set_str(owner, "kind", "ServiceAccount");
-    json_map_set_str(owner, "name", account);
-    json_map_set_str(owner, "uid", uid);
-    cJSON_AddItemToArray(owners, owner);
-}
-
 void token_fill_secret(const struct api_request *req, cJSON *secret)
 {
     cJSON *annotations = json_path(secret, "metadata.annotations");
     const char *account = json_map_str(annotations, ACCOUNT_NAME), *ns = req->info.ns;
     if (strcmp(json_str_or(secret, "type", ""), TYPE) != 0 || !account ||
-        !jwt_can_sign(token_keys()))
+        json_bool(secret, "immutable", false) || !jwt_can_sign(token_keys()))
         return;
     cleanup_stored struct stored *s =
         storage_get(req->storage, resource_find("", "v1", "serviceaccounts"), ns, account, NULL);
     const char *named = json_map_str(annotations, ACCOUNT_UID);
-    if (!s || (named && strcmp(named, s->uid) != 0))
+    if (!s || (named && *named && strcmp(named, s->uid) != 0))
         return;
     json_map_set_str(annotations, ACCOUNT_UID, s->uid);
     const cJSON *data = json_get(secret, "data");
-    if (!json_get(data, "ca.crt"))
-        set_authority(secret, ns, req->config);
-    if (!json_get(data, "namespace"))
+    set_authority(secret, ns, req->config);
+    if (!*json_str_or(data, "namespace", ""))
         set_data(secret, "namespace", ns);
-    if (!json_get(data, "token")) {
+    if (!*json_str_or(data, "token", "")) {
         cleanup_free char *token =
             sign(ns, json_str_or(secret, "metadata.name", ""), account, s->uid);
         if (token)
             set_data(secret, "token", token);
     }
-    set_owner(secret, account, s->uid);
 }
 
 /* --- whose is it? --- */

@@ -173,4 +173,4 @@ extern const struct controller_type replicaset_controller, replication_controlle
     volume_expand_controller, vac_protection_controller, resource_claim_controller,
     device_taint_eviction_controller, storage_version_migrator, node_ttl_controller,
     bootstrap_signer_controller, token_cleaner_controller, legacy_token_cleaner_controller,
-    trust_bundle_publisher, pod_certificate_request_cleaner;
+    trust_bundle_publisher, pod_certificate_request_cleaner, token_secret_controller;

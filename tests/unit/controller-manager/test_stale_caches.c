@@ -306,6 +306,22 @@ START_TEST(the_endpoints_of_a_service_that_was_created_again_stay)
 }
 END_TEST
 
+START_TEST(a_token_stays_while_the_cache_lacks_its_account)
+{
+    struct cluster *c = begin("serviceaccount-token-controller");
+    fake_lag(c->api, "v1/serviceaccounts");
+    add(c, "v1/serviceaccounts", "x/new", "{}");
+    static const char *const keys[] = {"x/new", "x/absent"};
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+        add(c, "v1/secrets", keys[i],
+            "{'type':'kubernetes.io/service-account-token',"
+            "'metadata':{'annotations':{'kubernetes.io/service-account.name':'%s'}}}",
+            name_of_key(keys[i]));
+    ASSERT_SETTLES(c, {"v1/secrets", "x/absent", GONE}, {"v1/secrets", "x/new", KEPT});
+    cluster_free(c);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("stale caches");
@@ -323,6 +339,7 @@ int main(void)
     tcase_add_test(t, a_pod_stays_tracked_while_the_cache_lacks_its_job);
     tcase_add_loop_test(t, a_pod_stays_on_a_node_whose_taint_was_removed, 0, 2);
     tcase_add_test(t, a_device_claim_is_not_deleted_for_an_earlier_pod_of_that_name);
+    tcase_add_test(t, a_token_stays_while_the_cache_lacks_its_account);
     tcase_add_test(t, the_endpoints_of_a_service_that_was_created_again_stay);
     suite_add_tcase(s, t);
     return suite_run(s);
