@@ -5,6 +5,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
+#include "common/base/text.h"
 #include "common/api/selector.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/framework/objects.h"
@@ -54,6 +55,18 @@ static cJSON *gather_rules(struct aggregation *s, const cJSON *role)
     return rules;
 }
 
+/* Kubernetes applies the rules, so where it gathers none, it removes only those that it wrote. */
+static bool has_rules_of_a_user(const cJSON *live)
+{
+    const cJSON *entry;
+    cJSON_ArrayForEach (entry, json_path(live, "metadata.managedFields"))
+        if (json_get(json_get(entry, "fieldsV1"), "f:rules") &&
+            one_of(json_str_or(entry, "manager", ""),
+                   "kube-apiserver,kube-controller-manager,clusterrole-aggregation-controller"))
+            return false;
+    return json_path(live, "metadata.managedFields") != NULL;
+}
+
 static bool sync_cluster_role(struct controller *c, const char *key, struct error **err)
 {
     struct aggregation *s = c->state;
@@ -67,6 +80,11 @@ static bool sync_cluster_role(struct controller *c, const char *key, struct erro
     cleanup_json cJSON *wanted = json_dup(role->json);
     json_map_set(wanted, "rules", json_dup(rules));
     cleanup_free char *path = kube_path_new(API, "clusterroles", NULL, key, NULL);
+    cleanup_json cJSON *live = NULL;
+    if (!rules->child && !read_live(c->client, path, role->uid, &live, err))
+        return false;
+    if (has_rules_of_a_user(live))
+        return true;
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = kube_update(c->client, path, wanted, &e);
     return write_settled(answer, &e, "NotFound", err);
