@@ -50,8 +50,7 @@ static bool sync_root_ca(struct controller *c, const char *key, struct error **e
         cleanup_json cJSON *live = kube_get(manager_config(c->manager)->client, path, &e);
         const cJSON *data = json_get(live, "data");
         const char *description = meta_annotation(live, "kubernetes.io/description");
-        if (live && json_equal(data, json_get(cm, "data")) && description &&
-            strcmp(description, DESCRIPTION) == 0)
+        if (live && json_equal(data, json_get(cm, "data")) && description && *description)
             return true;
         if (live) {
             json_map_set(live, "data", json_dup(json_get(cm, "data")));
