@@ -214,8 +214,9 @@ static bool is_old(const cJSON *request, int64_t now)
         return true;
     if ((denied && now - denied > KEPT_S) || (failed && now - failed > KEPT_S))
         return true;
-    bool pending = !approved && !denied && !failed;
-    return (pending || (approved && !*encoded)) && now - meta_created(request) > PENDING_KEPT_S;
+    if (approved)
+        return !*encoded && now - approved > PENDING_KEPT_S;
+    return !denied && !failed && now - meta_created(request) > PENDING_KEPT_S;
 }
 
 static bool clean(struct controller *c, const char *key, struct error **err)

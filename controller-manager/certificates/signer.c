@@ -37,45 +37,31 @@ static bool usages_are(const char *const *usages, const char *main)
     return has_usage(usages, main) && has_usage(usages, "digital signature");
 }
 
-static const char *kubelet_fault(const struct csr *csr)
+/* The checks are in Kubernetes' order, because the first fault is reported. */
+static const char *kubelet_fault(const struct csr *csr, const char *const *usages, bool is_server)
 {
     if (!csr->organizations[0] || csr->organizations[1] ||
         strcmp(csr->organizations[0], "system:nodes") != 0)
         return "subject organization is not system:nodes";
     if (csr->ambiguous_subject)
         return "subject has several common names or an unreadable attribute";
+    if (is_server && !csr->dns_names && !csr->addresses)
+        return "DNS or IP subjectAltName is required";
+    if (!is_server && csr->dns_names)
+        return "DNS subjectAltNames are not allowed";
     if (csr->emails)
-        return "no email SAN allowed";
+        return "Email subjectAltNames are not allowed";
+    if (!is_server && csr->addresses)
+        return "IP subjectAltNames are not allowed";
     if (csr->uris)
-        return "no URI SAN allowed";
+        return "URI subjectAltNames are not allowed";
+    if (is_server && !usages_are(usages, "server auth"))
+        return "usages did not match [digital signature key encipherment server auth]";
     if (strncmp(csr->common_name, "system:node:", 12) != 0)
         return "subject common name does not begin with system:node:";
+    if (!is_server && !usages_are(usages, "client auth"))
+        return "usages did not match [client auth digital signature key encipherment]";
     return NULL;
-}
-
-static const char *kubelet_client_fault(const struct csr *csr, const char *const *usages)
-{
-    if (csr->dns_names || csr->addresses)
-        return csr->dns_names ? "DNS subjectAltNames are not allowed"
-                              : "IP subjectAltNames are not allowed";
-    const char *fault = kubelet_fault(csr);
-    if (fault)
-        return fault;
-    return usages_are(usages, "client auth")
-               ? NULL
-               : "usages did not match [client auth digital signature]";
-}
-
-static const char *kubelet_server_fault(const struct csr *csr, const char *const *usages)
-{
-    const char *fault = kubelet_fault(csr);
-    if (fault)
-        return fault;
-    if (!csr->dns_names && !csr->addresses)
-        return "DNS or IP subjectAltName is required";
-    return usages_are(usages, "server auth")
-               ? NULL
-               : "usages did not match [digital signature server auth]";
 }
 
 static char *client_fault(const char *const *usages)
@@ -96,9 +82,9 @@ bool signer_accepts(const char *signer, const struct csr *csr, const char *const
     if (!strcmp(signer, SIGNER_CLIENT))
         *why = client_fault(usages);
     else if (!strcmp(signer, SIGNER_KUBELET_CLIENT))
-        *why = mem_strdup(kubelet_client_fault(csr, usages));
+        *why = mem_strdup(kubelet_fault(csr, usages, false));
     else if (!strcmp(signer, SIGNER_KUBELET_SERVER))
-        *why = mem_strdup(kubelet_server_fault(csr, usages));
+        *why = mem_strdup(kubelet_fault(csr, usages, true));
     return !*why;
 }
 

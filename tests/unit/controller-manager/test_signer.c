@@ -119,7 +119,7 @@ static const struct {
      NODE,
      NULL,
      {"client auth"},
-     "usages did not match [client auth digital signature]"},
+     "usages did not match [client auth digital signature key encipherment]"},
     {SIGNER_KUBELET_CLIENT,
      NODE,
      "n",
@@ -150,7 +150,7 @@ static const struct {
      NODE,
      "n",
      {"server auth", "client auth", "digital signature"},
-     "usages did not match [digital signature server auth]"},
+     "usages did not match [digital signature key encipherment server auth]"},
     {SIGNER_LEGACY, "CN=x", NULL, {"any"}, NULL},
 };
 
