@@ -63,7 +63,9 @@ bool bootstrap_token_signs(const cJSON *secret, int64_t now, char **id, char **t
     const char *name = meta_name(secret);
     int64_t left;
     bool named = !strncmp(name, TOKEN_NAME, strlen(TOKEN_NAME)) && own_id &&
-                 strlen(own_id) == ID_LENGTH && !strcmp(name + strlen(TOKEN_NAME), own_id);
+                 strlen(own_id) == ID_LENGTH &&
+                 strspn(own_id, "abcdefghijklmnopqrstuvwxyz0123456789") == ID_LENGTH &&
+                 !strcmp(name + strlen(TOKEN_NAME), own_id);
     if (!named || !own_token || !usage || strcmp(usage, "true") != 0 ||
         bootstrap_token_expired(secret, now, &left))
         return false;
@@ -168,7 +170,7 @@ static void on_secret(void *userdata, enum informer_event event, const struct ku
     struct controller *c = userdata;
     const struct kube_object *o = new_object ? new_object : old;
     (void)event;
-    if (!strcmp(o->ns, TOKEN_NAMESPACE) && !strncmp(o->name, TOKEN_NAME, strlen(TOKEN_NAME)))
+    if (!strcmp(o->ns, TOKEN_NAMESPACE))
         workqueue_add(c->queue, "tokens");
 }
 
