@@ -1,8 +1,10 @@
 """Nodes without machines. A scenario has its own: `nodes: 2`, or `nodes: {n1: {labels: ..., spec: ..., capacity: ...}}`.
 
 Their names are $ID-n1 and so on. Unless the scenario is `alone`, its pods get a node selector for them.
+With `heartbeats: true` they post their status every second, for a cluster with a short --node-monitor-grace-period.
 """
 import re
+import time
 
 from api import at, timestamp
 from names import controller_of
@@ -15,9 +17,14 @@ FOREIGN = r"\d+ (node\(s\) (didn't match Pod's node affinity/selector|had untole
           r"didn't satisfy plugin\(s\) \[[\w ]*\])|Preemption is not helpful for scheduling)(, )?"
 
 
+def without_foreign_nodes(message):
+    return re.sub(r"0/\d+", "0/N", re.sub(FOREIGN, "", message)).replace(", .", ".")
+
+
 class Nodes(Player):
     def set_up(self):
         nodes = self.session.body.get("nodes", 1)
+        self.silent, self.last_heartbeat = set(), 0
         self.is_alone = self.session.body.get("alone")
         self.is_placement_compared = self.session.body.get("placement", nodes == 1)
         self.step_add_nodes({"add-nodes": {f"n{number + 1}": {} for number in range(nodes)} if isinstance(nodes, int) else nodes})
@@ -41,8 +48,28 @@ class Nodes(Player):
     def step_node(self, step):
         """{node: NAME, Ready: "False", DiskPressure: "True"}: sets conditions."""
         conditions = [self.condition(kind, str(status)) for kind, status in step.items() if kind != "node"]
-        path = self.api.path("Node", name=f"{self.session.id}-{step['node']}")
-        return self.api.call("PATCH", path + "/status", {"status": {"conditions": conditions}}, "strategic")[0]
+        name = f"{self.session.id}-{step['node']}"
+        self.silent.discard(name)
+        return self.post(name, conditions)
+
+    def post(self, name, conditions):
+        return self.api.call("PATCH", self.api.path("Node", name=name) + "/status", {"status": {"conditions": conditions}}, "strategic")[0]
+
+    def step_silence(self, step):
+        """{silence: NAME}: stops the node's heartbeats until the next step `node`, and waits until it is Unknown."""
+        name, deadline = f"{self.session.id}-{step['silence']}", time.monotonic() + self.cluster.limit
+        self.silent.add(name)
+        while time.monotonic() < deadline and any(
+                (each["type"], each["status"]) in (("Ready", "True"), ("Ready", "False"))
+                for each in at(self.objects.get("Node", name), "status.conditions", [])):
+            self.session.perform({"wait": self.cluster.poll})
+
+    def act(self):
+        if self.session.body.get("heartbeats") and time.monotonic() > self.last_heartbeat + 1:
+            self.last_heartbeat = time.monotonic()
+            self.post("healthy", [self.condition("Ready", "True")])
+            for name in {node["metadata"]["name"] for node in self.objects.of_kind("Node")} - self.silent:
+                self.post(name, [{"type": "Ready", "lastHeartbeatTime": timestamp()}])
 
     def prepare(self, thing):
         spec = thing.get("spec") if thing["kind"] == "Pod" else next(filter(None, (at(thing, path) for path in POD_SPECS)), None)
@@ -53,7 +80,7 @@ class Nodes(Player):
         """Which of several nodes a pod gets is a tie, unless the scenario says `placement: true`."""
         for condition in at(thing, "status.conditions", []):
             if condition["type"] == "PodScheduled" and "message" in condition and not self.is_alone:
-                condition["message"] = re.sub(r"0/\d+", "0/N", re.sub(FOREIGN, "", condition["message"])).replace(", .", ".")
+                condition["message"] = without_foreign_nodes(condition["message"])
         if self.is_placement_compared or controller_of(thing).get("kind") == "DaemonSet":
             return
         addresses = [each for subset in thing.get("subsets", [])
