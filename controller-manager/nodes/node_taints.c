@@ -121,9 +121,8 @@ enum eviction taints_evict(const cJSON *object, const cJSON *tolerations, const 
         const cJSON *seconds = json_get(toleration, "tolerationSeconds");
         if (!cJSON_IsNumber(seconds))
             continue;
-        if (seconds->valuedouble <= 0)
-            return EVICT_NOW;
-        int64_t end = starts_to_count(object, item, seen) + json_number_int(seconds);
+        int64_t length = seconds->valuedouble < INT32_MAX ? json_number_int(seconds) : INT32_MAX;
+        int64_t end = length > 0 ? starts_to_count(object, item, seen) + length : 0;
         *at = limited && *at < end ? *at : end;
         limited = true;
     }

@@ -21,7 +21,8 @@ const char *node_ready_status(const cJSON *node);
 enum eviction { EVICT_NEVER, EVICT_NOW, EVICT_LATER };
 /* What NoExecute taints mean for a pod or a claim. For EVICT_LATER, *at is when the first of its
  * tolerations is over: counted from when the taint was added, or from `seen` for one that does not
- * say it (kubectl's do not), but never from before it was made. */
+ * say it (kubectl's do not), but never from before it was made. It is 0 for a toleration of no
+ * time. */
 enum eviction taints_evict(const cJSON *object, const cJSON *tolerations, const cJSON *taints,
                            int64_t seen, int64_t *at);
 bool has_no_execute_taint(const cJSON *taints);

@@ -1,15 +1,14 @@
-/* Deletes pods from nodes with NoExecute taints that they do not, or no longer, tolerate. The time
- * of a toleration counts from when the taint was added, so another leader goes on where this one
- * stopped; for taints that do not say it, from when the pod was first seen with them. */
+/* Deletes pods from nodes with NoExecute taints that they do not, or no longer, tolerate, also pods
+ * that have finished or are terminating. As in Kubernetes, a pod's deadline is set when it is first
+ * seen with such a taint. It does not move with later taints or tolerations, and the next leader
+ * sets a new one. */
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include "common/linux/clock_jump.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
-#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/nodes/node_taints.h"
@@ -20,53 +19,36 @@ struct taint_eviction {
     struct informer *nodes, *pods;
     struct recorder *recorder;
     pthread_mutex_t lock;
-    struct strmap scheduled; /* keys of pods that wait for their end -> since when (monotonic ms) */
-    struct clock_watch clock;
-    bool clock_jumped;
-    int64_t started; /* seconds since 1970 */
+    struct strmap scheduled; /* keys of pods that wait for their end -> deadline (monotonic ms) */
 };
 
-/* 0: it does not wait. */
-static int64_t waiting_since(struct taint_eviction *s, const char *key)
+/* The milliseconds until the pod's deadline, which is set now if it has none. */
+static int64_t time_left(struct taint_eviction *s, const char *key, int64_t seconds)
 {
+    int64_t now = time_monotonic_ms();
     pthread_mutex_lock(&s->lock);
-    int64_t since = (intptr_t)strmap_get(&s->scheduled, key);
+    if (strmap_add(&s->scheduled, key))
+        strmap_at(&s->scheduled, key)->number = now + seconds * 1000;
+    int64_t deadline = strmap_at(&s->scheduled, key)->number;
     pthread_mutex_unlock(&s->lock);
-    return since;
-}
-
-static void set_waiting(struct taint_eviction *s, const char *key, int64_t since)
-{
-    pthread_mutex_lock(&s->lock);
-    strmap_put(&s->scheduled, key, (void *)(intptr_t)since);
-    pthread_mutex_unlock(&s->lock);
+    return deadline - now;
 }
 
 /* Did it wait? */
 static bool end_waiting(struct taint_eviction *s, const char *key)
 {
     pthread_mutex_lock(&s->lock);
-    bool waited = strmap_remove(&s->scheduled, key) != NULL;
+    bool waited = strmap_has(&s->scheduled, key);
+    strmap_remove(&s->scheduled, key);
     pthread_mutex_unlock(&s->lock);
     return waited;
 }
 
-/* After the clock has jumped, timeAdded no longer tells how old a taint is. Nor does it for a node that
- * went down before this controller started: the whole cluster may have been switched off since, and
- * the node gets its full time to come back, as in Kubernetes. The caller frees. */
-static cJSON *taints_of(struct taint_eviction *s, const struct kube_object *node)
+static void cancel_eviction(struct taint_eviction *s, const struct kube_object *pod)
 {
-    cJSON *taints = json_dup(json_path(node ? node->json : NULL, "spec.taints")), *taint;
-    pthread_mutex_lock(&s->lock);
-    s->clock_jumped |= clock_has_jumped(&s->clock);
-    bool jumped = s->clock_jumped;
-    pthread_mutex_unlock(&s->lock);
-    cJSON_ArrayForEach (taint, taints)
-        if (jumped || (json_time(taint, "timeAdded", 0) < s->started &&
-                       one_of(json_str_or(taint, "key", ""),
-                              "node.kubernetes.io/not-ready,node.kubernetes.io/unreachable")))
-            json_remove(taint, "timeAdded");
-    return taints;
+    if (end_waiting(s, pod->key))
+        recorder_event(s->recorder, pod->json, "Normal", "TaintManagerEviction",
+                       "Cancelling deletion of Pod %s", pod->key);
 }
 
 static bool evict(struct controller *c, const struct kube_object *pod,
@@ -92,33 +74,28 @@ static bool sync_pod_eviction(struct controller *c, const char *key, struct erro
     struct taint_eviction *s = c->state;
     cleanup_object struct kube_object *pod = informer_get(s->pods, key);
     const char *node_name = pod ? json_str_or(pod->json, "spec.nodeName", "") : "";
-    if (!pod || !*node_name || meta_deleting(pod->json) || pod_terminal(pod->json)) {
+    if (!pod || !*node_name) {
         end_waiting(s, key);
         return true;
     }
     cleanup_object struct kube_object *node = informer_get(s->nodes, node_name);
-    cleanup_json cJSON *taints = taints_of(s, node);
-    int64_t monotonic_ms = time_monotonic_ms(), waiting = waiting_since(s, key);
-    int64_t now_ms = time_now_micros() / 1000, now = now_ms / 1000, at = now;
-    waiting = waiting ? waiting : monotonic_ms;
-    int64_t seen = (now_ms - (monotonic_ms - waiting)) / 1000;
-    switch (taints_evict(pod->json, json_path(pod->json, "spec.tolerations"), taints, seen, &at)) {
-    case EVICT_NEVER:
-        if (end_waiting(s, key))
-            recorder_event(s->recorder, pod->json, "Normal", "TaintManagerEviction",
-                           "Cancelling deletion of Pod %s", pod->key);
+    int64_t seconds = 0; /* with the time 0 as its start, a toleration ends after its length */
+    enum eviction verdict = taints_evict(pod->json, json_path(pod->json, "spec.tolerations"),
+                                         json_path(node ? node->json : NULL, "spec.taints"), 0, &seconds);
+    if (verdict == EVICT_NEVER) {
+        cancel_eviction(s, pod);
         return true;
-    case EVICT_NOW:
-        at = now;
-        break;
-    case EVICT_LATER:
-        break;
     }
-    set_waiting(s, key, waiting);
-    if (at <= now)
-        return evict(c, pod, node, err);
-    workqueue_add_after(c->queue, key, (at - now) * 1000);
-    return true;
+    int64_t left_ms = verdict == EVICT_LATER ? time_left(s, key, seconds) : 0;
+    if (left_ms > 0) {
+        workqueue_add_after(c->queue, key, left_ms);
+        return true;
+    }
+    /* The deletion must not look like the cancellation of a deadline. */
+    bool waited = end_waiting(s, key), is_evicted = evict(c, pod, node, err);
+    if (waited && !is_evicted)
+        time_left(s, key, 0);
+    return is_evicted;
 }
 
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -126,10 +103,12 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
 {
     struct controller *c = userdata;
     struct taint_eviction *s = c->state;
-    if (event == INFORMER_DELETED) {
-        end_waiting(s, old->key);
-        return;
+    if (event == INFORMER_DELETED || (old && strcmp(old->uid, new_object->uid) != 0)) {
+        cancel_eviction(s, old);
+        old = NULL;
     }
+    if (event == INFORMER_DELETED)
+        return;
     const char *node_name = json_str_or(new_object->json, "spec.nodeName", "");
     if (!*node_name)
         return;
@@ -181,7 +160,6 @@ static void setup_taint_eviction(struct controller *c)
     struct taint_eviction *s = mem_alloc(sizeof(*s));
     c->state = s;
     pthread_mutex_init(&s->lock, NULL);
-    s->started = time_now_seconds();
     s->recorder = manager_recorder(c->manager, "taint-eviction-controller");
     s->nodes = manager_informer(c->manager, "v1", "nodes");
     s->pods = manager_informer(c->manager, "v1", "pods");

@@ -100,7 +100,8 @@ START_TEST(tolerations_decide)
     ck_assert_int_eq(at, ADDED + 300);
     ck_assert_int_eq(judge("[{\"key\":\"a\",\"operator\":\"Exists\",\"tolerationSeconds\":0}]",
                            TAINTS, &at),
-                     EVICT_NOW);
+                     EVICT_LATER);
+    ck_assert_int_eq(at, 0);
     ck_assert_int_eq(judge("[{\"key\":\"a\",\"value\":\"x\"}]", TAINTS, &at), EVICT_NOW);
     ck_assert_int_eq(judge("[{\"key\":\"a\"}]", TAINTS, &at), EVICT_NEVER);
     /* Without a date the time runs from when it was seen; a taint of somebody else's that is

@@ -30,13 +30,13 @@ START_TEST(only_pods_that_do_not_tolerate_the_taint_are_deleted)
     add_pod(c, "x/mistaken", "tainted", "{'key':'example.com/other','operator':'Exists'}");
     add_pod(c, "x/tolerant", "tainted", "{'key':'example.com/broken','operator':'Exists'}");
     add_pod(c, "x/elsewhere", "closed", "");
-    add_pod(c, "x/overdue", "tainted", FOR_AN_HOUR);
-    /* The whole cluster may have been switched off, so the hour begins again. */
+    /* The hour begins when the controller sees the taint, whatever its timeAdded says. */
+    add_pod(c, "x/patient", "tainted", FOR_AN_HOUR);
     add_pod(c, "x/waiting", "lost", FOR_AN_HOUR);
     cluster_start(c, "taint-eviction-controller", NULL);
     ASSERT_SETTLES(c, {PODS, "x/intolerant", DELETED}, {PODS, "x/mistaken", DELETED},
                    {PODS, "x/tolerant", KEPT}, {PODS, "x/elsewhere", KEPT},
-                   {PODS, "x/overdue", DELETED}, {PODS, "x/waiting", KEPT});
+                   {PODS, "x/patient", KEPT}, {PODS, "x/waiting", KEPT});
     cleanup_free char *conditions = field_of(c, PODS, "x/intolerant", "status.conditions");
     ck_assert_ptr_nonnull(strstr(conditions, "DeletionByTaintManager"));
     cluster_free(c);
