@@ -18,6 +18,7 @@
 
 #define TICK      "tick"
 #define END_INDEX "end" /* "terminal", "deleting" */
+enum { CONFLICT_RETRY_MS = 500 };
 
 struct pod_gc {
     struct informer *nodes, *pods;
@@ -25,21 +26,37 @@ struct pod_gc {
     struct strmap missing_nodes; /* name -> monotonic ms since when it is missing */
 };
 
-static bool remove_pod(struct controller *c, const struct kube_object *pod, const char *message)
+/* A Job's failure policy can match the condition DisruptionTarget. As in Kubernetes, only a pod whose
+ * node is gone gets it. */
+static bool mark_failed(struct controller *c, const cJSON *pod, bool is_orphan, struct error **err)
+{
+    cleanup_json cJSON *patch = cJSON_CreateObject();
+    if (is_orphan) {
+        condition_set(conditions_ensure(patch), "DisruptionTarget", "True", "DeletionByPodGC",
+                      "PodGC: node no longer exists");
+        json_set_nonzero(condition_of(patch, "DisruptionTarget"), "observedGeneration", meta_generation(pod));
+    }
+    json_set_str(patch, "metadata.uid", meta_uid(pod));
+    json_set_str(patch, "metadata.resourceVersion", json_str(pod, "metadata.resourceVersion"));
+    json_set_str(patch, "status.phase", "Failed");
+    json_set_nonzero(patch, "status.observedGeneration", meta_generation(pod));
+    cleanup_free char *path = kube_path_new("v1", "pods", meta_ns(pod), meta_name(pod), "status");
+    cleanup_error struct error *e = NULL;
+    cleanup_json cJSON *answer = kube_request(c->client, "PATCH", path, "application/strategic-merge-patch+json", patch, &e);
+    return write_settled(answer != NULL, &e, "NotFound", err);
+}
+
+static bool remove_pod(struct controller *c, const struct kube_object *pod, const char *why, bool is_orphan)
 {
     cleanup_error struct error *e = NULL;
-    log_info("Removing a pod", "pod", pod->key, "why",
-             message ? message : "terminated or never scheduled");
-    bool terminal = pod_terminal(pod->json);
-    bool marked =
-        !message ? terminal || patch_pod_condition(c->client, pod->json, "Failed",
-                                                   "DisruptionTarget", "True", "DeletionByPodGC",
-                                                   "PodGC: unscheduled terminating pod", &e)
-                 : patch_pod_condition(c->client, pod->json, terminal ? NULL : "Failed",
-                                       "DisruptionTarget", "True", "DeletionByPodGC", message, &e);
+    log_info("Removing a pod", "pod", pod->key, "why", why);
+    bool marked = pod_terminal(pod->json) || mark_failed(c, pod->json, is_orphan, &e);
     if (marked && delete_pod(c->client, pod->json, true, &e))
         return true;
-    log_warn("Cannot remove a pod", "pod", pod->key, "err", error_message(e));
+    if (kube_error_is(e, "Conflict"))
+        workqueue_add_after(c->queue, TICK, CONFLICT_RETRY_MS);
+    else
+        log_warn("Cannot remove a pod", "pod", pod->key, "err", error_message(e));
     return false;
 }
 
@@ -87,7 +104,7 @@ static void collect_terminated(struct controller *c)
         cleanup_object struct kube_object *pod = informer_get(s->pods, pods.items[i].key);
         /* A new pod may have taken the name. */
         if (pod && pod_terminal(pod->json) && meta_created(pod->json) == pods.items[i].created)
-            remove_pod(c, pod, NULL);
+            remove_pod(c, pod, "too many terminated pods", false);
     }
     for (size_t i = 0; i < pods.count; i++)
         free(pods.items[i].key);
@@ -131,7 +148,7 @@ static void collect_deleting(struct controller *c)
         const char *node_name = json_str_or(pod, "spec.nodeName", "");
         bool scheduled = *node_name;
         if (!scheduled || is_out_of_service_now(c, node_name))
-            remove_pod(c, pods.items[i], scheduled ? "PodGC: node is out-of-service" : NULL);
+            remove_pod(c, pods.items[i], scheduled ? "node is out of service" : "never scheduled", false);
     }
 }
 
@@ -159,7 +176,7 @@ static void collect_orphaned(struct controller *c, const char *node_name)
     if (read_live(c->client, path, NULL, &live, NULL) && !live)
         informer_by_index(s->pods, "node", node_name, &pods);
     for (size_t i = 0; i < pods.count && !manager_stopping(c->manager); i++)
-        remove_pod(c, pods.items[i], "PodGC: node no longer exists");
+        remove_pod(c, pods.items[i], "node no longer exists", true);
 }
 
 static bool collect_pods(struct controller *c, const char *key, struct error **err)
