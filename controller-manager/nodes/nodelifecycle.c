@@ -3,6 +3,7 @@
  * https://kubernetes.io/docs/concepts/architecture/nodes/#node-controller */
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -15,7 +16,8 @@
 
 #define LEASE_NAMESPACE "kube-node-lease"
 #define MONITOR_KEY     "monitor"
-enum { LARGE_ZONE = 50 };
+#define LOST_REASON     "NodeStatusUnknown"
+enum { LARGE_ZONE = 50, LARGE_ZONE_INTERVAL_MS = 100 * 1000 };
 
 struct node_health {
     char *seen; /* what the last sign of life looked like: heartbeats and the Lease's renewal */
@@ -59,13 +61,33 @@ static bool write_taints(struct controller *c, const struct kube_object *node, c
     return write_settled(answer != NULL, &e, "NotFound", err);
 }
 
+/* The deprecated labels follow those that replaced them. */
+static bool copy_system_labels(struct controller *c, const struct kube_object *node, struct error **err)
+{
+    static const char *const deprecated[] = {"beta.kubernetes.io/os", "beta.kubernetes.io/arch"};
+    const cJSON *labels = meta_labels(node->json);
+    cleanup_json cJSON *patch = cJSON_CreateObject();
+    for (size_t i = 0; i < ARRAY_LEN(deprecated); i++) {
+        const char *value = json_map_str(labels, deprecated[i] + strlen("beta."));
+        const char *copy = json_map_str(labels, deprecated[i]);
+        if (value && (!copy || strcmp(value, copy) != 0))
+            json_map_set_str(json_ensure_object(patch, "metadata.labels"), deprecated[i], value);
+    }
+    if (!patch->child)
+        return true;
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, node->name, NULL);
+    cleanup_error struct error *e = NULL;
+    cleanup_json cJSON *answer = kube_merge_patch(c->client, path, patch, &e);
+    return write_settled(answer != NULL, &e, "NotFound", err);
+}
+
 /* NoSchedule taints follow conditions at once; a node that is ready loses its NoExecute taints at
  * once, too. Adding those is the clock's business, which limits their rate. */
 static bool reconcile_node(struct controller *c, const char *key, struct error **err)
 {
     struct node_lifecycle *s = c->state;
     cleanup_object struct kube_object *node = informer_get(s->nodes, key);
-    if (!node || meta_deleting(node->json))
+    if (!node)
         return true;
     char now[TIME_TEXT_MAX];
     time_now_text(now);
@@ -78,7 +100,7 @@ static bool reconcile_node(struct controller *c, const char *key, struct error *
             changed = reachable;
         }
     }
-    return !changed || write_taints(c, node, changed, err);
+    return (!changed || write_taints(c, node, changed, err)) && copy_system_labels(c, node, err);
 }
 
 /* --- the clock --- */
@@ -103,6 +125,13 @@ static char *sign_of_life(struct node_lifecycle *s, const struct kube_object *no
                       json_str_or(lease ? lease->json : NULL, "spec.renewTime", ""));
 }
 
+static const char *topology_of(const cJSON *node, const char *deprecated, const char *label)
+{
+    const char *value = json_map_str(meta_labels(node), deprecated);
+    value = value ? value : json_map_str(meta_labels(node), label);
+    return value ? value : "";
+}
+
 static struct node_health *health_of(struct controller *c, const struct kube_object *node)
 {
     struct node_lifecycle *s = c->state;
@@ -120,11 +149,10 @@ static struct node_health *health_of(struct controller *c, const struct kube_obj
         sign = NULL;
         h->probe_ms = time_monotonic_ms();
     }
-    const cJSON *labels = meta_labels(node->json);
-    const char *region = json_map_str(labels, "topology.kubernetes.io/region");
-    const char *zone = json_map_str(labels, "topology.kubernetes.io/zone");
     free(h->zone);
-    h->zone = mem_printf("%s:%s", region ? region : "", zone ? zone : "");
+    h->zone = mem_printf(
+        "%s:%s", topology_of(node->json, "failure-domain.beta.kubernetes.io/region", "topology.kubernetes.io/region"),
+        topology_of(node->json, "failure-domain.beta.kubernetes.io/zone", "topology.kubernetes.io/zone"));
     return h;
 }
 
@@ -152,7 +180,7 @@ static cJSON *with_unknown_conditions(const cJSON *node)
             any = true;
         } else if (strcmp(json_str_or(c, "status", ""), "Unknown") != 0) {
             json_map_set_str(c, "status", "Unknown");
-            json_map_set_str(c, "reason", "NodeStatusUnknown");
+            json_map_set_str(c, "reason", LOST_REASON);
             json_map_set_str(c, "message", "Kubelet stopped posting node status.");
             json_map_set_str(c, "lastTransitionTime", now);
             any = true;
@@ -271,7 +299,7 @@ static int64_t eviction_interval(struct node_lifecycle *s, const struct zone *z,
         if (z->ready + z->not_ready <= LARGE_ZONE)
             return -1; /* rather us than the nodes, says Kubernetes of a small zone that fails in
                           large part */
-        rate /= 10;
+        return LARGE_ZONE_INTERVAL_MS;
     }
     return (int64_t)(1000 / rate);
 }
@@ -288,17 +316,23 @@ static void update_zones(struct node_lifecycle *s, struct kube_object **nodes, c
             z = mem_alloc(sizeof(*z));
             strmap_put(&s->zones, h->zone, z);
         }
+        if (json_map_str(meta_labels(nodes[i]->json), "node.kubernetes.io/exclude-disruption"))
+            continue;
         if (strcmp(ready[i], "True") == 0)
             z->ready++;
         else
             z->not_ready++;
     }
-    bool all = count > 0;
+    bool all = true, any = false;
     STRMAP_EACH (e, &s->zones) {
         struct zone *z = e->value;
         z->state = zone_state_of(z->ready, z->not_ready);
         all = all && (z->state == ZONE_FULL_DISRUPTION || z->ready + z->not_ready == 0);
+        any = any || z->not_ready;
     }
+    all = all && any;
+    if (s->all_disrupted && !all)
+        restart_all_timers(s);
     if (all != s->all_disrupted)
         log_info(all ? "All nodes are unhealthy: rather our network than they; nothing is evicted"
                      : "Some nodes are healthy again: evictions are possible");
@@ -351,15 +385,17 @@ static bool reconcile_monitor(struct controller *c, const char *key, struct erro
                  (strcmp(x.key, TAINT_NOT_READY) == 0 || strcmp(x.key, TAINT_UNREACHABLE) == 0));
         }
         if (!taint || s->all_disrupted) {
-            if (tainted)
+            if (tainted && (*ready[i] || s->all_disrupted))
                 set_eviction_taint(c, node, NULL);
             continue;
         }
         int64_t interval = eviction_interval(s, z, o->node_eviction_rate);
         if (!tainted && (interval < 0 || tick_ms < z->next_eviction_ms))
             continue;
+        /* A rate of more than one node a period allows several in one tick. */
+        int64_t earliest = tick_ms - (o->node_monitor_period_ms > interval ? o->node_monitor_period_ms - interval : 0);
         if (set_eviction_taint(c, node, taint) && !tainted)
-            z->next_eviction_ms = tick_ms + interval;
+            z->next_eviction_ms = (z->next_eviction_ms > earliest ? z->next_eviction_ms : earliest) + interval;
     }
     return true;
 }
@@ -375,7 +411,8 @@ static bool mark_not_ready(void *ctx, int i, struct error **err)
 {
     const struct lost_pods *lost = ctx;
     const struct node_lifecycle *s = lost->c->state;
-    const cJSON *pod = lost->pods.items[i]->json;
+    cleanup_json cJSON *pod = json_dup(lost->pods.items[i]->json);
+    json_remove(pod, "metadata.generation"); /* the condition's observedGeneration is the kubelet's */
     if (!patch_pod_condition(lost->c->client, pod, NULL, "Ready", "False", NULL, NULL, err))
         return false;
     recorder_event(s->recorder, pod, "Warning", "NodeNotReady", "Node is not ready");
@@ -386,6 +423,11 @@ static bool is_ready(void *ctx, const cJSON *pod, size_t count)
 {
     (void)ctx, (void)count;
     return pod_ready(pod);
+}
+
+static bool is_not_ready(const cJSON *node)
+{
+    return condition_is(node, "Ready", "False") || condition_is(node, "Ready", "Unknown");
 }
 
 /* The key is a node. */
@@ -402,44 +444,53 @@ static bool reconcile_pods(struct controller *c, const char *key, struct error *
     cleanup_json cJSON *node = kube_get(c->client, path, &e);
     if (!node)
         return write_settled(false, &e, "NotFound", err);
-    if (strcmp(node_ready_status(node), "") == 0 || strcmp(node_ready_status(node), "True") == 0)
+    if (!is_not_ready(node))
         return true;
     struct lost_pods lost = {c, pods};
     return run_parallel((int)pods.count, mark_not_ready, &lost, err) == (int)pods.count;
 }
 
-static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
-                   const struct kube_object *new_object)
+/* As in Kubernetes, a new leader marks the pods of every node that is not ready. */
+static void start_pods(struct controller *c)
 {
-    struct controller *c = userdata;
     struct node_lifecycle *s = c->state;
-    if (event == INFORMER_DELETED || !pod_ready(new_object->json))
-        return;
-    const char *node_name = json_str_or(new_object->json, "spec.nodeName", "");
-    if (!*node_name || (old && strcmp(json_str_or(old->json, "spec.nodeName", ""), node_name) == 0))
-        return;
-    cleanup_object struct kube_object *node = informer_get(s->nodes, node_name);
-    if (node && strcmp(node_ready_status(node->json), "True") != 0)
-        workqueue_add(c->queue, node_name);
+    cleanup_objects struct kube_object_list nodes = {0};
+    informer_list(s->nodes, &nodes);
+    for (size_t i = 0; i < nodes.count; i++)
+        if (is_not_ready(nodes.items[i]->json))
+            workqueue_add(c->queue, nodes.items[i]->name);
 }
 
-/* A kubelet that reports its own node as not ready, as while containerd restarts, still reports
- * the readiness of its pods. */
+/* A kubelet that reports its own node as not ready, as while containerd restarts, still reports the
+ * readiness of its pods. The condition of a lost node comes from the clock, or from skiff when it
+ * replaces a control plane. */
 static bool is_lost(const cJSON *node)
 {
-    if (condition_is(node, "Ready", "False"))
-        return strcmp(json_str_or(condition_of(node, "Ready"), "reason", ""), "KubeletNotReady") != 0;
-    return condition_is(node, "Ready", "Unknown");
+    return condition_is(node, "Ready", "Unknown") &&
+           strcmp(json_str_or(condition_of(node, "Ready"), "reason", ""), LOST_REASON) == 0;
 }
 
-/* The condition may come from the clock, from an earlier leader, or from another program. */
+/* Kubernetes marks pods only when its own clock gives up a ready node. The clock changes all conditions at once. */
+static bool kubernetes_marks_pods(const cJSON *before, const cJSON *now)
+{
+    return condition_is(before, "Ready", "True") && condition_is(now, "PIDPressure", "Unknown");
+}
+
 static void on_node_of_pods(void *userdata, enum informer_event event, const struct kube_object *old,
                             const struct kube_object *new_object)
 {
     struct controller *c = userdata;
-    (void)old;
-    if (event != INFORMER_DELETED && is_lost(new_object->json))
-        workqueue_add(c->queue, new_object->name);
+    struct node_lifecycle *s = c->state;
+    if (event == INFORMER_DELETED || !is_lost(new_object->json) || (old && is_lost(old->json)))
+        return;
+    cleanup_objects struct kube_object_list pods = {0};
+    if (old && !kubernetes_marks_pods(old->json, new_object->json))
+        informer_by_group(s->pods, "node", new_object->name, is_ready, NULL, &pods);
+    if (pods.count)
+        recorder_event(s->recorder, new_object->json, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                       "The pods of this lost node are marked as not ready. Kubernetes would leave them ready, "
+                       "because it marks them only when a ready node stops posting its status.");
+    workqueue_add(c->queue, new_object->name);
 }
 
 /* --- setup: each of the three has its own small state, pointing to the shared informers --- */
@@ -499,7 +550,6 @@ static void start_monitor(struct controller *c)
 static void setup_pods(struct controller *c)
 {
     struct node_lifecycle *s = setup_common(c);
-    informer_add_handler(s->pods, on_pod, c);
     informer_add_handler(s->nodes, on_node_of_pods, c);
 }
 
@@ -531,5 +581,6 @@ const struct controller_type node_pods_controller = {.name = "node-lifecycle-pod
                                                      .queue = "node_lifecycle_controller_pods",
                                                      .workers = 1,
                                                      .setup = setup_pods,
+                                                     .start = start_pods,
                                                      .reconcile = reconcile_pods,
                                                      .free_state = free_node_lifecycle};

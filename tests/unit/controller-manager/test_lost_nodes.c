@@ -1,4 +1,4 @@
-/* The pods of a lost node stop being ready, whoever has declared the node lost. */
+/* The pods of a lost node stop being ready, also if another program has declared the node lost. */
 #include <check.h>
 #include "common/api/conditions.h"
 #include "tests/unit/controller-manager/cluster.h"
@@ -33,18 +33,18 @@ static bool pod_is_ready(struct cluster *c, const char *name)
     return pod_ready(pod);
 }
 
-/* The grace period is long, so the controller itself declares no node lost. */
+/* The grace period is long, so the controller itself declares no node lost. A pod on a node that
+ * was not ready before shows that the controller has started. */
 static void start(struct cluster *c)
 {
     struct manager_options options;
     manager_default_options(&options);
     options.node_monitor_grace_period_ms = 3600 * 1000;
+    add_node(c, "early");
+    set_ready(c, "early", "False", "KubeletNotReady");
     cluster_start(c, "node-lifecycle-controller", &options);
-    cluster_wait_seen(c, "nodes");
-    cluster_wait_seen(c, "pods");
+    fake_eventually(!pod_is_ready(c, "early"));
 }
-
-static const char *const lost_states[] = {"Unknown", "False"};
 
 START_TEST(another_program_sets_the_condition)
 {
@@ -52,7 +52,8 @@ START_TEST(another_program_sets_the_condition)
     add_node(c, "lost");
     add_node(c, "healthy");
     start(c);
-    set_ready(c, "lost", lost_states[_i], "SetByHand");
+    set_ready(c, "healthy", "Unknown", "SetByHand");
+    set_ready(c, "lost", "Unknown", "NodeStatusUnknown");
     fake_eventually(!pod_is_ready(c, "lost"));
     ck_assert(pod_is_ready(c, "healthy"));
     cluster_free(c);
@@ -92,7 +93,7 @@ int main(void)
     Suite *suite = suite_create("lost nodes");
     TCase *cases = tcase_create("lost nodes");
     tcase_set_timeout(cases, 60);
-    tcase_add_loop_test(cases, another_program_sets_the_condition, 0, ARRAY_LEN(lost_states));
+    tcase_add_test(cases, another_program_sets_the_condition);
     tcase_add_test(cases, the_node_was_lost_before_the_controller_started);
     tcase_add_test(cases, a_kubelet_that_reports_a_failure_keeps_its_pods_until_it_is_lost);
     suite_add_tcase(suite, cases);
