@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -63,15 +64,18 @@ static bool allocate_earlier(struct cidr_set *set, const char *blocks, char out[
 }
 
 /* One block of each range; on failure none is taken. */
-static bool allocate(struct node_ipam *s, const char *node, char out[MAX_RANGES][CIDR_TEXT_MAX])
+static bool allocate(struct node_ipam *s, const char *node, char out[MAX_RANGES][CIDR_TEXT_MAX],
+                     bool *reused)
 {
     bool ok = true;
     int got = 0;
     pthread_mutex_lock(&s->lock);
     cleanup_free char *earlier = earlier_blocks(s, node);
-    for (; ok && got < s->set_count; got += ok)
-        ok = allocate_earlier(&s->sets[got], earlier, out[got]) ||
-             cidr_set_allocate(&s->sets[got], out[got]);
+    for (; ok && got < s->set_count; got += ok) {
+        bool is_free = allocate_earlier(&s->sets[got], earlier, out[got]);
+        *reused |= is_free;
+        ok = is_free || cidr_set_allocate(&s->sets[got], out[got]);
+    }
     for (int i = 0; !ok && i < got; i++)
         cidr_set_release(&s->sets[i], out[i]);
     pthread_mutex_unlock(&s->lock);
@@ -99,7 +103,8 @@ static bool sync_node_cidrs(struct controller *c, const char *key, struct error 
         return true;
     }
     char cidrs[MAX_RANGES][CIDR_TEXT_MAX];
-    if (!allocate(s, key, cidrs)) {
+    bool reused = false;
+    if (!allocate(s, key, cidrs, &reused)) {
         recorder_event(s->recorder, node->json, "Normal", "CIDRNotAvailable",
                        "Node %s status is now: CIDRNotAvailable", key);
         error_setf(err, "no pod CIDR is left for node %s", key);
@@ -117,6 +122,10 @@ static bool sync_node_cidrs(struct controller *c, const char *key, struct error 
     if (answer) {
         log_info("Assigned pod CIDRs", "node", key, "podCIDR", cidrs[0], "second",
                  s->set_count > 1 ? cidrs[1] : "");
+        if (reused)
+            recorder_event(s->recorder, node->json, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                           "The node has the pod CIDR of the deleted node of the same name. "
+                           "Kubernetes would assign the next free one.");
         return true;
     }
     /* A refused write took nothing. When nobody knows, the block stays taken until the node shows
