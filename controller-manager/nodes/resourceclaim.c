@@ -62,27 +62,29 @@ static bool is_done(const cJSON *pod)
 
 /* --- claims from templates --- */
 
-/* "web-0-gpu-x7k2p": both names, cut alike when they are too long, and what makes it this pod's. */
-static char *name_for(const cJSON *pod, const char *pod_claim)
+/* "web-0-gpu-": both names, cut alike when they are too long. */
+static char *name_prefix(const cJSON *pod, const char *pod_claim)
 {
     const char *name = meta_name(pod);
     size_t a = strlen(name), b = strlen(pod_claim), all = a + b + 2;
-    if (all > NAME_BASE_MAX) {
-        a = a * NAME_BASE_MAX / all;
-        b = b * NAME_BASE_MAX / all;
-    }
-    cleanup_free char *origin = mem_printf("%s/%s", meta_uid(pod), pod_claim);
-    cleanup_free char *hash = sha256_hex(origin);
-    return mem_printf("%.*s-%.*s-%.*s", (int)a, name, (int)b, pod_claim, NAME_SUFFIX, hash);
+    if (all <= NAME_BASE_MAX)
+        return mem_printf("%s-%s-", name, pod_claim);
+    return mem_printf("%.*s-%.*s", (int)(a * NAME_BASE_MAX / all), name,
+                      (int)(b * NAME_BASE_MAX / all), pod_claim);
 }
 
+/* One that replaces a deleted claim gets another name. */
 static cJSON *claim_from_template(const cJSON *pod, const char *pod_claim, const cJSON *template)
 {
-    cleanup_free char *name = name_for(pod, pod_claim);
+    const char *replaced = json_str_or(claim_status(pod, pod_claim), "resourceClaimName", "");
+    cleanup_free char *origin = mem_printf("%s/%s%s", meta_uid(pod), pod_claim, replaced);
+    cleanup_free char *hash = sha256_hex(origin), *prefix = name_prefix(pod, pod_claim);
+    cleanup_free char *name = mem_printf("%s%.*s", prefix, NAME_SUFFIX, hash);
     cJSON *claim = cJSON_CreateObject();
     json_set_str(claim, "apiVersion", API);
     json_set_str(claim, "kind", "ResourceClaim");
     json_set_str(claim, "metadata.name", name);
+    json_set_str(claim, "metadata.generateName", prefix);
     json_set_str(claim, "metadata.namespace", meta_ns(pod));
     static const char *const maps[] = {"labels", "annotations"};
     for (size_t i = 0; i < ARRAY_LEN(maps); i++) {
@@ -126,12 +128,18 @@ static char *make_claim(struct controller *c, const cJSON *pod, const char *pod_
     return NULL;
 }
 
-/* Does the pod have it, as its status says? */
-static bool has_claim(struct resource_claims *s, const cJSON *pod, const char *name)
+/* Does the pod have the claim that its status names? The cache may not show a new one yet. */
+static bool look_for_claim(struct controller *c, const cJSON *pod, const char *name, bool *has,
+                           struct error **err)
 {
-    cleanup_object struct kube_object *claim =
-        name ? informer_get_ns(s->claims, meta_ns(pod), name) : NULL;
-    return claim && is_owned_by(claim->json, pod);
+    struct resource_claims *s = c->state;
+    cleanup_object struct kube_object *claim = informer_get_ns(s->claims, meta_ns(pod), name);
+    cleanup_free char *path = kube_path_new(API, CLAIMS, meta_ns(pod), name, NULL);
+    cleanup_json cJSON *live = NULL;
+    if (!claim && !read_live(c->client, path, NULL, &live, err))
+        return false;
+    *has = is_owned_by(claim ? claim->json : live, pod);
+    return true;
 }
 
 static void set_status(cJSON *statuses, const char *pod_claim, const char *name)
@@ -173,8 +181,11 @@ static bool make_claims(struct controller *c, const cJSON *pod, struct error **e
                    *template = json_str(pod_claim, "resourceClaimTemplateName");
         const cJSON *status = claim_status(pod, name);
         const char *have = json_str(status, "resourceClaimName");
-        if (!template || (status && !have) || has_claim(s, pod, have))
-            continue; /* a status without a name: none is needed */
+        bool has = status != NULL; /* a status without a name: none is needed */
+        if (template && have && !look_for_claim(c, pod, have, &has, err))
+            return false;
+        if (!template || has)
+            continue;
         cleanup_error struct error *e = NULL;
         cleanup_free char *made = make_claim(c, pod, name, template, &e);
         if (!made && refused_by_namespace_end(e))
@@ -368,20 +379,43 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         enqueue(userdata, POD_KEY, meta_ns(pod), meta_name(pod));
 }
 
+static void enqueue_claiming_pods(struct controller *c, const char *value)
+{
+    struct resource_claims *s = c->state;
+    cleanup_objects struct kube_object_list pods = {0};
+    informer_by_index(s->pods, "claiming", value, &pods);
+    for (size_t i = 0; i < pods.count; i++)
+        enqueue(c, POD_KEY, pods.items[i]->ns, pods.items[i]->name);
+}
+
 static void on_claim(void *userdata, enum informer_event event, const struct kube_object *old,
                      const struct kube_object *new_object)
 {
-    const struct kube_object *claim = new_object ? new_object : old;
+    /* As in Kubernetes, a claim that a user deletes is made again only when its pod changes. */
+    if (event == INFORMER_DELETED)
+        return;
+    const struct kube_object *claim = new_object;
     const cJSON *ref = controller_ref(claim->json);
-    if (event != INFORMER_DELETED)
-        enqueue(userdata, CLAIM_KEY, claim->ns, claim->name);
+    enqueue(userdata, CLAIM_KEY, claim->ns, claim->name);
     if (ref && !strcmp(json_str_or(ref, "kind", ""), "Pod"))
         enqueue(userdata, POD_KEY, claim->ns, json_str_or(ref, "name", ""));
+    if (!old || !json_path(old->json, "status.allocation"))
+        enqueue_claiming_pods(userdata, claim->key);
 }
 
+/* By the keys of the claims that a pod names, and by its namespace if it names a template. */
 static void index_claiming(const cJSON *pod, void (*add)(void *, const char *), void *ctx)
 {
-    if (json_path(pod, "spec.resourceClaims"))
+    const cJSON *pod_claim;
+    bool has_template = false;
+    cJSON_ArrayForEach (pod_claim, json_path(pod, "spec.resourceClaims")) {
+        const char *name = json_str(pod_claim, "resourceClaimName");
+        cleanup_free char *key = name ? mem_printf("%s/%s", meta_ns(pod), name) : NULL;
+        if (key)
+            add(ctx, key);
+        has_template |= !name;
+    }
+    if (has_template)
         add(ctx, meta_ns(pod));
 }
 
@@ -389,15 +423,9 @@ static void index_claiming(const cJSON *pod, void (*add)(void *, const char *), 
 static void on_template(void *userdata, enum informer_event event, const struct kube_object *old,
                         const struct kube_object *new_object)
 {
-    struct controller *c = userdata;
-    struct resource_claims *s = c->state;
     (void)old;
-    if (event == INFORMER_DELETED)
-        return;
-    cleanup_objects struct kube_object_list pods = {0};
-    informer_by_index(s->pods, "claiming", new_object->ns, &pods);
-    for (size_t i = 0; i < pods.count; i++)
-        enqueue(c, POD_KEY, pods.items[i]->ns, pods.items[i]->name);
+    if (event != INFORMER_DELETED)
+        enqueue_claiming_pods(userdata, new_object->ns);
 }
 
 static void setup_resource_claims(struct controller *c)
