@@ -105,12 +105,27 @@ static void announce_node(struct pod_job *j)
     j->announced = true;
 }
 
+/* The pod or its node may go while the claims are being bound. */
+static enum volume_progress advance_volumes(struct pod_job *j, struct error **err)
+{
+    struct binder *b = j->binder;
+    cache_lock(b->cache);
+    const struct node_info *n = cache_node(b->cache, j->node);
+    if (!n || !n->known)
+        error_setf(err, "failed to get node \"%s\": node \"%s\" not found", j->node, j->node);
+    else if (!cache_pod(b->cache, j->pod->uid))
+        error_setf(err, "pod does not exist any more: pod \"%s\" not found", j->pod->name);
+    cleanup_json cJSON *labels = n ? json_dup(n->labels) : NULL;
+    cache_unlock(b->cache);
+    return *err ? VOLUMES_FAILED
+                : volume_plan_advance(j->volumes, b->client, b->owners, j->node, labels, err);
+}
+
 /* Returns false while the pod's claims are not ready, and true when they are or never will be. */
 static bool advance_plans(struct pod_job *j, struct error **err)
 {
     struct binder *b = j->binder;
-    if (j->volumes &&
-        volume_plan_advance(j->volumes, b->client, b->owners, j->node, err) == VOLUMES_WAIT)
+    if (j->volumes && advance_volumes(j, err) == VOLUMES_WAIT)
         return false;
     if (*err) {
         error_wrap(err, "running PreBind plugin \"VolumeBinding\": binding volumes");
@@ -155,11 +170,10 @@ static void handle_not_bound(struct pod_job *j, const struct error *err)
     metrics_attempt(j->pod, "error", j->started_us);
     /* If the pod is gone, or bound after all, the watch will say so. */
     if (err->code != 404 && err->code != 409) {
-        cleanup_free char *message = mem_printf("binding rejected: %s", err->message);
-        step_fail(message);
-        record_event(b, j->pod, j->pod, "Warning", "FailedScheduling", message);
-        if (err->code)
-            write_unscheduled(b->client, j->pod, "SchedulerError", message, j->pod->nominated_node);
+        step_fail(err->message);
+        record_event(b, j->pod, j->pod, "Warning", "FailedScheduling", err->message);
+        write_unscheduled(b->client, j->pod, "SchedulerError", err->message,
+                          j->pod->nominated_node);
     }
     if (j->announced || (*j->pod->nominated_node && version_reached(35)))
         write_nomination(b->client, j->pod, "");

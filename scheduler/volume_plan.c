@@ -63,9 +63,26 @@ static bool select_node(struct kube_client *client, const struct kube_object *cl
     return answer != NULL;
 }
 
+/* A provisioner, or a user, may have given the claim a volume that the node cannot reach. */
+static enum volume_progress check_bound_claim(const struct owners *owners,
+                                              const struct kube_object *claim, const char *node,
+                                              const cJSON *node_labels, struct error **err)
+{
+    cleanup_object struct kube_object *volume =
+        informer_get(owners->volumes, json_str_or(claim->json, "spec.volumeName", ""));
+    if (!volume)
+        return VOLUMES_WAIT;
+    if (volume_fits_node(volume->json, node_labels, node))
+        return VOLUMES_BOUND;
+    error_setf(err,
+               "pv \"%s\" node affinity doesn't match node \"%s\": no matching NodeSelectorTerms",
+               volume->name, node);
+    return VOLUMES_FAILED;
+}
+
 enum volume_progress volume_plan_advance(struct volume_plan *plan, struct kube_client *client,
                                          const struct owners *owners, const char *node,
-                                         struct error **err)
+                                         const cJSON *node_labels, struct error **err)
 {
     bool all = true;
     for (size_t i = 0; i < plan->count; i++) {
@@ -75,8 +92,14 @@ enum volume_progress volume_plan_advance(struct volume_plan *plan, struct kube_c
             error_setf(err, "persistentvolumeclaim \"%s\" not found", step->claim);
             return VOLUMES_FAILED;
         }
-        if (claim_is_bound(claim->json))
+        if (claim_is_bound(claim->json)) {
+            enum volume_progress progress =
+                check_bound_claim(owners, claim, node, node_labels, err);
+            if (progress == VOLUMES_FAILED)
+                return progress;
+            all = all && progress == VOLUMES_BOUND;
             continue;
+        }
         if (!step->done) {
             cleanup_object struct kube_object *volume =
                 step->volume ? informer_get(owners->volumes, step->volume) : NULL;
@@ -99,7 +122,7 @@ enum volume_progress volume_plan_advance(struct volume_plan *plan, struct kube_c
         all = false;
     }
     if (!all && time_monotonic_ms() > plan->deadline_ms) {
-        error_setf(err, "timed out waiting for the condition");
+        error_setf(err, "context deadline exceeded");
         return VOLUMES_FAILED;
     }
     return all ? VOLUMES_BOUND : VOLUMES_WAIT;

@@ -11,6 +11,7 @@
 struct wanted_claim {
     struct kube_object *claim;
     struct kube_object *volume; /* of a bound claim; NULL if it does not exist */
+    int64_t size;               /* what the claim requests, in bytes */
     struct kube_object *class;  /* of a claim that waits for its pod */
 
     /* Prepared by VolumeBinding. */
@@ -22,7 +23,7 @@ struct wanted_claim {
     bool has_candidates;                /* they have been looked up */
 };
 struct volume_state {
-    struct wanted_claim *items;
+    struct wanted_claim *items; /* the smallest first, which is how volumes are matched */
     size_t count;
     bool binds; /* VolumeBinding is enabled */
 };
@@ -53,4 +54,4 @@ void volume_plan_free(struct volume_plan *plan, struct cache *cache);
 enum volume_progress { VOLUMES_BOUND, VOLUMES_WAIT, VOLUMES_FAILED };
 enum volume_progress volume_plan_advance(struct volume_plan *plan, struct kube_client *client,
                                          const struct owners *owners, const char *node,
-                                         struct error **err);
+                                         const cJSON *node_labels, struct error **err);

@@ -200,9 +200,10 @@ static void on_namespace(void *watches, enum informer_event event, const struct 
 static void on_claim(void *watches, enum informer_event event, const struct kube_object *old,
                      const struct kube_object *now)
 {
-    (void)event;
+    (void)event, (void)old;
     struct watches *w = watches;
-    announce(w, EVENT_CLAIM, (struct cluster_change){.claim = (now ? now : old)->key});
+    if (now)
+        announce(w, EVENT_CLAIM, (struct cluster_change){.claim = now->key});
     workers_wake(w->workers);
 }
 

@@ -20,6 +20,8 @@
 
 /* --- the pod's claims --- */
 
+static const char unbound_immediate[] = "pod has unbound immediate PersistentVolumeClaims";
+
 void volume_state_free(struct volume_state *s)
 {
     for (size_t i = 0; s && i < s->count; i++) {
@@ -30,7 +32,7 @@ void volume_state_free(struct volume_state *s)
     }
 }
 
-/* Returns why the pod cannot be scheduled anywhere, or NULL. */
+/* Returns why the claim cannot be used, or NULL. */
 static const char *look_up_claim(struct cycle *c, const struct pod_claim *named,
                                  struct wanted_claim *w)
 {
@@ -45,15 +47,16 @@ static const char *look_up_claim(struct cycle *c, const struct pod_claim *named,
     const cJSON *claim = w->claim->json;
     cleanup_json cJSON *pod = named->ephemeral ? pod_info_identity(c->pod) : NULL;
     if (pod && !claim_is_of_pod(claim, pod))
-        return arena_printf(a, "PVC \"%s\" was not created for pod \"%s\" (pod is not owner)",
-                            named->key, c->pod->key);
-    if (json_str(claim, "metadata.deletionTimestamp"))
-        return arena_printf(a, "persistentvolumeclaim \"%s\" is being deleted", named->name);
+        return arena_printf(a, "PVC %s was not created for pod %s (pod is not owner)", named->key,
+                            c->pod->key);
     const char *volume = json_str_or(claim, "spec.volumeName", "");
     if (same_text(json_str_or(claim, "status.phase", ""), "Lost"))
         return arena_printf(
             a, "persistentvolumeclaim \"%s\" bound to non-existent persistentvolume \"%s\"",
             named->name, volume);
+    if (json_str(claim, "metadata.deletionTimestamp"))
+        return arena_printf(a, "persistentvolumeclaim \"%s\" is being deleted", named->name);
+    w->size = quantity_text_value(json_str(claim, "spec.resources.requests.storage"));
     if (claim_is_bound(claim)) {
         w->volume = informer_get(c->owners->volumes, volume);
         return NULL;
@@ -63,17 +66,35 @@ static const char *look_up_claim(struct cycle *c, const struct pod_claim *named,
     if (w->class &&
         same_text(json_str_or(w->class->json, "volumeBindingMode", ""), "WaitForFirstConsumer"))
         return NULL;
-    return "pod has unbound immediate PersistentVolumeClaims";
+    return unbound_immediate;
+}
+
+/* Returns why the pod cannot be scheduled anywhere, or NULL. Of several reasons, kube-scheduler
+ * names a missing claim first, and an unbound one last. */
+static const char *look_up_claims(struct cycle *c, struct volume_state *s)
+{
+    const char *reasons[3] = {0};
+    for (const struct pod_claim *named = c->pod->extras->claims;
+         s->count < c->pod->extras->claim_count; named++) {
+        struct wanted_claim w = {0};
+        const char *why = look_up_claim(c, named, &w);
+        int rank = !w.claim && !named->ephemeral ? 0 : why != unbound_immediate ? 1 : 2;
+        reasons[rank] = reasons[rank] ? reasons[rank] : why;
+        size_t at = s->count++;
+        for (; at && s->items[at - 1].size > w.size; at--)
+            s->items[at] = s->items[at - 1];
+        s->items[at] = w;
+    }
+    return reasons[0] ? reasons[0] : reasons[1] ? reasons[1] : reasons[2];
 }
 
 struct volume_state *cycle_volumes(struct cycle *c)
 {
     const struct pod_extras *extras = c->pod->extras;
     if (!c->volumes && extras->claim_count && c->owners->claims) {
-        struct volume_state *s = c->volumes = arena_alloc(&c->arena, sizeof *s);
-        s->items = CYCLE_ARRAY(c, struct wanted_claim, extras->claim_count);
-        for (; s->count < extras->claim_count && !c->rejected; s->count++)
-            c->rejected = look_up_claim(c, &extras->claims[s->count], &s->items[s->count]);
+        c->volumes = arena_alloc(&c->arena, sizeof *c->volumes);
+        c->volumes->items = CYCLE_ARRAY(c, struct wanted_claim, extras->claim_count);
+        c->rejected = look_up_claims(c, c->volumes);
         c->rejected_until = EVENT_CLAIM | EVENT_STORAGE_CLASS;
     }
     return c->rejected ? NULL : c->volumes;
@@ -225,7 +246,9 @@ static const char *choose_volumes(struct cycle *c, const struct node_info *n, bo
                 return NO_VOLUME; /* decided a moment ago, for another pod that shares the claim */
             bool is_allowed = can_provision_on(w, n);
             bool provisions = is_allowed && storage_capacity_fits(w->capacity, n);
-            volume = provisions && any_way ? NULL : choose_volume(c, w, n, chosen);
+            /* A claim that is being provisioned gets no existing volume. */
+            volume =
+                (provisions && any_way) || w->selected_node ? NULL : choose_volume(c, w, n, chosen);
             if (!volume && !provisions)
                 return is_allowed ? NO_CAPACITY : NO_VOLUME;
         }
@@ -264,21 +287,28 @@ static bool pre_filter(struct cycle *c)
     return true;
 }
 
+/* Returns why the node cannot use the volumes of the bound claims, or NULL. */
+static const char *check_bound_volumes(const struct volume_state *s, const struct node_info *n)
+{
+    for (const struct wanted_claim *w = s->items; w < s->items + s->count; w++) {
+        if (!w->class && !w->volume)
+            return "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)";
+        if (!w->class && !node_matcher_matches(w->nodes, n))
+            return "node(s) didn't match PersistentVolume's node affinity";
+    }
+    return NULL;
+}
+
 static enum verdict filter(struct cycle *c, struct node_info *n)
 {
-    for (size_t i = 0; i < c->volumes->count; i++) {
-        const struct wanted_claim *w = &c->volumes->items[i];
-        if (!w->class && !w->volume)
-            return cycle_refuse(
-                c, VERDICT_UNRESOLVABLE,
-                "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)");
-        if (!w->class && !node_matcher_matches(w->nodes, n))
-            return cycle_refuse(c, VERDICT_UNRESOLVABLE,
-                                "node(s) didn't match PersistentVolume's node affinity");
-    }
     cleanup_objects struct kube_object_list chosen = {0};
-    const char *refusal = choose_volumes(c, n, true, &chosen);
-    return refusal ? cycle_refuse(c, VERDICT_UNRESOLVABLE, refusal) : VERDICT_FITS;
+    const char *refusals[] = {check_bound_volumes(c->volumes, n),
+                              choose_volumes(c, n, true, &chosen)};
+    enum verdict verdict = VERDICT_FITS;
+    for (size_t i = 0; i < ARRAY_LEN(refusals); i++)
+        if (refusals[i])
+            verdict = cycle_refuse(c, VERDICT_UNRESOLVABLE, refusals[i]);
+    return verdict;
 }
 
 /* --- the score: how much of a node's storage the waiting claims would take (KEP-4049) --- */
@@ -304,8 +334,7 @@ static size_t sum_by_class(const struct cycle *c, const struct node_info *n,
             u++;
         if (u == usage + count)
             usage[count++] = (struct class_usage){.class = w->class->name};
-        u->requested += (double)quantity_text_value(
-            json_str(w->claim->json, "spec.resources.requests.storage"));
+        u->requested += (double)w->size;
         if (existing)
             u->capacity += (double)quantity_text_value(
                 json_str(chosen->items[i]->json, "spec.capacity.storage"));
