@@ -58,7 +58,8 @@ static bool is_obstacle(const struct cache *c, const struct pod_info *p,
     for (size_t i = 0; i < p->extras->claim_count; i++)
         if (uses_claim(waiting, p->extras->claims[i].key))
             return true;
-    return any_term_matches(c, waiting, TERM_ANTI_AFFINITY, p) ||
+    return (p->extras->disks && waiting->extras->disks) ||
+           any_term_matches(c, waiting, TERM_ANTI_AFFINITY, p) ||
            any_term_matches(c, p, TERM_ANTI_AFFINITY, waiting);
 }
 

@@ -14,6 +14,7 @@ void node_info_add(struct node_info *n, struct pod_info *p)
     ARRAY_RESERVE(n->pods, n->pod_count, n->pod_capacity);
     n->pods[n->pod_count++] = p;
     add_requests(n, p->template, 1);
+    n->disk_users += p->extras->disks != NULL;
     n->volumes_at_most += (int64_t)p->extras->claim_count;
     for (size_t i = 0; i < p->template->port_count; i++) {
         ARRAY_RESERVE(n->ports, n->port_count, n->port_capacity);
@@ -37,6 +38,7 @@ void node_info_remove(struct node_info *n, const struct pod_info *p)
     assert(after);
     n->pods[after - 1] = n->pods[--n->pod_count];
     add_requests(n, p->template, -1);
+    n->disk_users -= p->extras->disks != NULL;
     for (size_t i = p->template->port_count; i--;)
         remove_port(n, &p->template->ports[i]);
 }

@@ -18,6 +18,7 @@ struct node_info {
     int64_t volume_limit;    /* the lowest limit of its CSI drivers; INT64_MAX without any */
     int64_t volumes_at_most; /* an upper bound, which NodeVolumeLimits tightens */
     size_t attachment_count;
+    size_t disk_users; /* pods with inline disks */
     unsigned declared_features;
     const struct host_port **ports;
     size_t port_count, port_capacity;

@@ -176,13 +176,26 @@ static void parse_claims(const struct pod_info *p, struct json_slice volumes,
     cJSON_ArrayForEach (volume, list) {
         bool ephemeral;
         cleanup_free char *name = pod_volume_claim(identity, volume, &ephemeral);
-        if (!name)
+        bool is_new = name != NULL;
+        for (size_t i = 0; is_new && i < extras->claim_count; i++)
+            is_new = strcmp(extras->claims[i].name, name) != 0;
+        if (!is_new)
             continue;
         char *key = mem_printf("%s/%s", p->ns, name);
         ARRAY_GROW(extras->claims, extras->claim_count);
         extras->claims[extras->claim_count++] =
             (struct pod_claim){key, key + strlen(p->ns) + 1, ephemeral};
     }
+}
+
+static cJSON *parse_disks(struct json_slice volumes)
+{
+    static const char *const types[] = {
+        "\"iscsi\":", "\"rbd\":", "\"gcePersistentDisk\":", "\"awsElasticBlockStore\":"};
+    for (size_t i = 0; i < ARRAY_LEN(types); i++)
+        if (contains(volumes, types[i]))
+            return parse_slice(volumes);
+    return NULL;
 }
 
 struct pod_info *pod_info_parse(const char *text, size_t len, enum pod_text keep)
@@ -209,7 +222,7 @@ struct pod_info *pod_info_parse(const char *text, size_t len, enum pod_text keep
     p->generation = (int64_t)json_slice_uint(&slices[GENERATION]);
     p->resource_version = json_slice_uint(&slices[VERSION]);
 
-    struct pod_extras extras = {0};
+    struct pod_extras extras = {.disks = parse_disks(slices[VOLUMES])};
     parse_claims(p, slices[VOLUMES], &extras);
     if (pending) {
         extras.conditions = parse_slice(slices[CONDITIONS]);
@@ -217,7 +230,8 @@ struct pod_info *pod_info_parse(const char *text, size_t len, enum pod_text keep
     }
     if (keep == POD_TEXT_ALL || (keep == POD_TEXT_PENDING && pending))
         extras.text = mem_strndup(text, len);
-    bool has_extras = extras.claims || extras.conditions || extras.claim_statuses || extras.text;
+    bool has_extras =
+        extras.claims || extras.disks || extras.conditions || extras.claim_statuses || extras.text;
     p->extras = has_extras ? mem_dup(&extras, sizeof extras) : &no_extras;
     return p;
 }
@@ -238,6 +252,7 @@ void pod_info_unref(struct pod_info *p)
         for (size_t i = 0; i < extras->claim_count; i++)
             free(extras->claims[i].key);
         free(extras->claims);
+        cJSON_Delete(extras->disks);
         cJSON_Delete(extras->conditions);
         cJSON_Delete(extras->claim_statuses);
         free(extras->text);

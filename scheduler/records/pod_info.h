@@ -14,6 +14,7 @@ struct pod_claim {
 struct pod_extras {
     struct pod_claim *claims;
     size_t claim_count;
+    cJSON *disks;          /* spec.volumes, if one of them may be an inline disk */
     cJSON *conditions;     /* status.conditions of a pending pod */
     cJSON *claim_statuses; /* status.resourceClaimStatuses of a pending pod */
     char *text;            /* the whole object, for extenders */
@@ -48,7 +49,8 @@ void pod_info_cleanup(struct pod_info **p);
 /* Do the plugins treat this pending pod like all others with its template? */
 static inline bool pod_is_interchangeable(const struct pod_info *p)
 {
-    return !p->extras->claim_count && !p->template->claims_devices && !*p->nominated_node;
+    return !p->extras->claim_count && !p->extras->disks && !p->template->claims_devices &&
+           !*p->nominated_node;
 }
 /* A new object with the pod's kind and identity, for Events and ownership checks. */
 cJSON *pod_info_identity(const struct pod_info *p);
