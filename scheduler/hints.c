@@ -11,7 +11,8 @@ static bool room_may_help(const struct cluster_change *change, const struct pod_
     const struct node_info *n = change->node;
     if (!n || !profile->checks_all_resources || cache_nomination(change->cache, waiting->uid))
         return true;
-    if (extended_resources_wanted(change->cache, waiting->template))
+    if (retries_are_cheap(change->cache) ||
+        extended_resources_wanted(change->cache, waiting->template))
         return true;
     return n->known && (n->lowest_priority < waiting->priority ||
                         node_info_has_room(n, &waiting->template->requests));

@@ -3,7 +3,8 @@
  *
  * Identical unschedulable pods wait as a group, of which an event wakes only the first. If that pod
  * fails, so would the others. Otherwise it wakes the next two. So a freed slot costs a few
- * attempts, however many replicas wait for one. */
+ * attempts, however many replicas wait for one. In a small group, a pod that fails for a new reason
+ * wakes the next, so that all of them report it. */
 #include "scheduler/queue.h"
 #include <assert.h>
 #include <string.h>
@@ -16,11 +17,12 @@
 #include "common/base/timefmt.h"
 
 enum { IN_FLIGHT, IN_ACTIVE, IN_BACKOFF, IN_ERROR_BACKOFF, IN_UNSCHEDULABLE, IN_GATED, PARTS };
-enum { GROUP_KEY_SIZE = 16 };
+enum { GROUP_KEY_SIZE = 16, SMALL_GROUP = 100 };
 
 struct waiting_group {
     struct queue_link link; /* in the queue's list */
     struct queue_link pods;
+    size_t size;
     unsigned wanted;          /* events that may help */
     char key[GROUP_KEY_SIZE]; /* "" for a pod that is like no other */
 };
@@ -89,6 +91,7 @@ static void join_group(struct queue *q, struct queued_pod *qp, unsigned events, 
     }
     set_wanted(q, g, g->wanted | events);
     list_append(&g->pods, &qp->in_group);
+    g->size++;
     qp->group = g;
 }
 
@@ -97,7 +100,7 @@ static void leave_group(struct queue *q, struct queued_pod *qp)
     struct waiting_group *g = qp->group;
     qp->group = NULL;
     list_remove(&qp->in_group);
-    if (g->pods.next != &g->pods)
+    if (--g->size)
         return;
     set_wanted(q, g, 0);
     list_remove(&g->link);
@@ -350,9 +353,12 @@ static void requeue(struct queue *q, struct queued_pod *qp, unsigned events, boo
     } else if (changed || happened_in_flight(q, qp, events)) {
         move_on(q, qp);
     } else {
-        qp->woken_for_group = false;
         move_to(q, qp, IN_UNSCHEDULABLE);
         join_group(q, qp, events, preempts || !pod_is_interchangeable(qp->pod));
+        if (qp->woken_for_group && qp->group->size <= SMALL_GROUP &&
+            first_in(qp->group)->failure != qp->failure)
+            wake_group(q, qp->group);
+        qp->woken_for_group = false;
     }
 }
 

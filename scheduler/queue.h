@@ -23,6 +23,7 @@ struct queued_pod {
     int attempts;
     int64_t first_ms;           /* when it was first tried */
     struct span_causes *causes; /* of the next attempt; whoever pops the pod may take them */
+    uint64_t failure;           /* a hash of the last attempt's message, set before queue_retry() */
 
     /* The queue's own. */
     int where;

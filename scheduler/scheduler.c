@@ -5,9 +5,12 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/client/recorder.h"
+#include "common/base/text.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "scheduler/binder.h"
+#include "scheduler/devices/plan.h"
+#include "scheduler/hints.h"
 #include "scheduler/metrics.h"
 #include "scheduler/watches.h"
 
@@ -86,6 +89,16 @@ static bool skip_pod(struct scheduler *s, struct queued_pod *qp)
     return true;
 }
 
+/* A preemptor is retried when its victims leave, whichever plugin refused it. */
+static void park_pod(struct scheduler *s, struct queued_pod *qp, const struct outcome *o)
+{
+    unsigned events = o->events | (o->nominated ? EVENT_ROOM : 0);
+    if (events && retries_are_cheap(&s->cache))
+        events |= EVENT_NODE_TAINT;
+    qp->failure = text_hash(TEXT_HASH_START, o->message);
+    queue_retry(s->queue, qp, events, o->nominated != NULL);
+}
+
 static void schedule_one(struct scheduler *s, struct queued_pod *qp)
 {
     int64_t started_us = time_monotonic_us();
@@ -102,10 +115,9 @@ static void schedule_one(struct scheduler *s, struct queued_pod *qp)
     cleanup_free char *node = o.node ? mem_strdup(o.node->name) : NULL;
     bool frees_room = assume_outcome(s, qp, &o);
     queue_event(s->queue, frees_room ? EVENT_ROOM : 0, NULL, NULL);
-    /* The pod is parked before the next change arrives, so that hints apply to that change. A
-     * preemptor is retried when its victims leave, whichever plugin refused it. */
+    /* The pod is parked before the next change arrives, so that hints apply to that change. */
     if (!node)
-        queue_retry(s->queue, qp, o.events | (o.nominated ? EVENT_ROOM : 0), o.nominated != NULL);
+        park_pod(s, qp, &o);
     cache_unlock(&s->cache);
 
     metrics_algorithm(started_us);

@@ -226,6 +226,10 @@ START_TEST(changes_wake_only_the_pods_that_they_can_help)
     cluster_init(&c);
     add_node(&c, "n", "", "");
     add_pod(&c, "n", "other", "", ASK("3"));
+    for (int i = 0; retries_are_cheap(&c.cache); i++) {
+        cleanup_free char *name = mem_printf("n%d", i);
+        add_node(&c, name, "", "");
+    }
     cleanup_pod struct pod_info *b = make_pod("b", "\"labels\":{\"app\":\"b\"}", "");
     static const struct {
         const char *waiting;

@@ -207,6 +207,26 @@ START_TEST(identical_pods_wake_one_another)
 }
 END_TEST
 
+START_TEST(identical_pods_all_report_a_new_reason)
+{
+    static const char *const names[] = {"a", "b", "c"};
+    struct queue *q = queue_new(&slow);
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        add(q, names[i], 0);
+        queue_retry(q, expect(q, names[i]), EVENT_ROOM, false);
+    }
+    queue_event(q, EVENT_ROOM, NULL, NULL);
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        ck_assert_int_eq(queue_count(q).backoff, 1);
+        struct queued_pod *qp = expect(q, names[i]);
+        qp->failure = 1;
+        queue_retry(q, qp, EVENT_ROOM, false);
+    }
+    ck_assert_int_eq(queue_count(q).unschedulable, 3);
+    queue_free(q);
+}
+END_TEST
+
 static void *pop_late(void *arg)
 {
     return queue_pop(arg);
@@ -244,6 +264,7 @@ int main(void)
     tcase_add_test(t, updates);
     tcase_add_test(t, gates);
     tcase_add_test(t, identical_pods_wake_one_another);
+    tcase_add_test(t, identical_pods_all_report_a_new_reason);
     tcase_add_test(t, pop_wakes);
     suite_add_tcase(s, t);
     return suite_run(s);
