@@ -4,6 +4,7 @@
 #include "scheduler/algorithm.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/program/features.h"
 #include "scheduler/devices/extended.h"
 #include "scheduler/devices/plan.h"
 #include "scheduler/extender.h"
@@ -70,7 +71,7 @@ static void filter_nodes(struct algorithm *a, struct search *s)
     struct node_info **nodes = c->named_nodes ? c->named_nodes : c->cache->nodes;
     size_t count = c->named_nodes ? c->named_count : c->cache->node_count, done = 0;
     size_t enough = enough_nodes(a, c->profile, count), at = count ? a->next_node % count : 0;
-    for (; done < count && c->node_count < enough; done++) {
+    for (; done < count && c->node_count < enough && !c->error; done++) {
         if (at + LOOK_AHEAD < count)
             for (size_t line = 0; line < offsetof(struct node_info, volume_limit); line += 64)
                 __builtin_prefetch((const char *)nodes[at + LOOK_AHEAD] + line);
@@ -220,7 +221,7 @@ static struct node_info *pick_node(struct algorithm *a, struct search *s)
 static void fail_with_error(struct outcome *out, const char *message)
 {
     out->message = mem_strdup(message);
-    out->is_error = true;
+    out->is_error = out->keeps_nomination = true;
     out->events = 0;
 }
 
@@ -235,6 +236,16 @@ static void reserve_node(struct cycle *c, struct node_info *n, struct outcome *o
     out->devices = device_plan_new(c, n);
 }
 
+/* Until 1.35, the postFilter of DynamicResources has a remark on every pod. */
+static const char *remark_on_devices(const struct cycle *c, const struct outcome *out)
+{
+    if (!c->profile->deallocates_claims || version_reached(36) || out->victim_count)
+        return "";
+    if (out->deallocate)
+        return " deallocation of ResourceClaim completed";
+    return c->devices ? " still not schedulable" : " no new claims to deallocate";
+}
+
 static void handle_no_fit(struct algorithm *a, struct search *s)
 {
     struct cycle *c = &s->cycle;
@@ -245,11 +256,19 @@ static void handle_no_fit(struct algorithm *a, struct search *s)
                                  : reasons_message(&s->reasons, count);
     if (c->rejected)
         out->events = c->rejected_until;
+    out->keeps_nomination = true;
     if (c->profile->deallocates_claims)
         out->deallocate = device_claim_in_the_way(c);
+    if (c->rejected && c->rejecter != &plugin_dynamic_resources && *remark_on_devices(c, out)) {
+        /* That postFilter then misses the state of its preFilter, and fails before preemption. */
+        out->message = mem_printf("%s not found", why);
+        return;
+    }
     cleanup_free char *tail =
         c->profile->preempts ? preempt(a, c, s->contested, s->contested_count, out) : NULL;
-    out->message = tail ? mem_printf("%s preemption: %s", why, tail) : mem_strdup(why);
+    const char *remark = remark_on_devices(c, out);
+    out->message = tail ? mem_printf("%s%s%s preemption: %s", why, remark, *remark ? "," : "", tail)
+                        : mem_printf("%s%s", why, remark);
 }
 
 static void run_cycle(struct algorithm *a, struct search *s)
@@ -259,6 +278,10 @@ static void run_cycle(struct algorithm *a, struct search *s)
     cycle_pre_filter(c);
     if (!c->rejected && !find_feasible_nodes(a, s, &err)) {
         fail_with_error(s->out, error_message(err));
+        return;
+    }
+    if (c->error) {
+        fail_with_error(s->out, c->error);
         return;
     }
     s->out->feasible = c->node_count;
@@ -336,5 +359,8 @@ void outcome_clear(struct outcome *o)
     for (size_t i = 0; i < o->victim_count; i++)
         pod_info_unref(o->victims[i]);
     free(o->victims);
+    for (size_t i = 0; i < o->overtaken_count; i++)
+        pod_info_unref(o->overtaken[i]);
+    free(o->overtaken);
     *o = (struct outcome){0};
 }

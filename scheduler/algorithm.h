@@ -37,8 +37,12 @@ struct outcome {
     unsigned events;                /* what may help; 0: the end of the pod's backoff */
     struct kube_object *deallocate; /* a claim that may fit when it is allocated anew; or NULL */
     char *nominated;                /* where preemption makes room; or NULL */
+    bool keeps_nomination;          /* preemption had no say, so an earlier nomination stays */
     struct pod_info **victims;
     size_t victim_count;
+    struct pod_info *
+        *overtaken; /* pods of lower priority that lose their nomination for that node */
+    size_t overtaken_count;
     bool tried_preemption;
 };
 

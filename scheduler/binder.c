@@ -266,16 +266,28 @@ static enum job_result run_report(struct job *job, bool cancelled)
     return finish(j);
 }
 
+static enum job_result run_overtaken(struct job *job, bool cancelled)
+{
+    struct pod_job *j = (struct pod_job *)job;
+    if (!cancelled)
+        write_nomination(j->binder->client, j->pod, "");
+    return finish(j);
+}
+
 void binder_report(struct binder *b, struct pod_info *p, const struct outcome *o, struct step *step)
 {
     record_event(b, p, p, "Warning", "FailedScheduling", o->message);
-    const char *nominated = o->is_error ? p->nominated_node : o->nominated ? o->nominated : "";
+    const char *nominated = o->keeps_nomination ? p->nominated_node
+                            : o->nominated      ? o->nominated
+                                                : "";
     struct pod_job *j = job_new(b, p, nominated, run_report);
     j->reason = o->is_error ? "SchedulerError" : "Unschedulable";
     j->message = mem_strdup(o->message);
     j->claim = o->nominated ? NULL : kube_object_ref(o->deallocate);
     j->step = step;
     workers_submit(b->workers, &j->job);
+    for (size_t i = 0; i < o->overtaken_count; i++)
+        workers_submit(b->workers, &job_new(b, o->overtaken[i], "", run_overtaken)->job);
     for (size_t i = 0; i < o->victim_count; i++) {
         j = job_new(b, o->victims[i], o->nominated, run_eviction);
         j->preemptor = pod_info_ref(p);

@@ -26,6 +26,7 @@ void cycle_pre_filter(struct cycle *c)
         const struct plugin *p = c->profile->filters[i];
         if (!p->pre_filter || p->pre_filter(c))
             c->filters[c->filter_count++] = p;
+        c->rejecter = c->rejected ? p : NULL;
     }
 }
 

@@ -41,9 +41,11 @@ struct cycle {
     const struct plugin *filters[PLUGINS_MAX]; /* those that concern this pod */
     size_t filter_count;
     const char *rejected;           /* why the pod fits no node at all */
+    const struct plugin *rejecter;  /* the plugin that said so */
     unsigned rejected_until;        /* the events that may help then; 0: the end of its backoff */
     struct node_info **named_nodes; /* if not NULL, only these can fit */
     size_t named_count;
+    const char *error; /* set by a filter that fails, which ends the attempt */
 
     /* The plugins' states. */
     const struct node_matcher *required_nodes, *added_nodes;

@@ -106,9 +106,10 @@ bool write_eviction(struct kube_client *client, const struct pod_info *victim,
 {
     cleanup_free char *message =
         mem_printf("%s: preempting to accommodate a higher priority pod", scheduler_name);
-    patch_status(client, victim,
-                 status_with_condition(victim, "DisruptionTarget", "True", "PreemptionByScheduler",
-                                       message));
+    if (!victim->preempted)
+        patch_status(client, victim,
+                     status_with_condition(victim, "DisruptionTarget", "True",
+                                           "PreemptionByScheduler", message));
     cleanup_free char *path = kube_path_new("v1", "pods", victim->ns, victim->name, NULL);
     return kube_delete(client, path, uid_of(victim), -1, NULL, err);
 }

@@ -125,7 +125,7 @@ static bool does_less_harm(const struct candidate *a, const struct candidate *b)
     return a->victims[0]->started_micros > b->victims[0]->started_micros;
 }
 
-static void take_best(struct cache *cache, struct candidates *candidates, struct outcome *out)
+static void take_best(const struct cycle *c, struct candidates *candidates, struct outcome *out)
 {
     struct candidate *best = NULL;
     for (size_t i = 0; i < candidates->count; i++) {
@@ -136,11 +136,17 @@ static void take_best(struct cache *cache, struct candidates *candidates, struct
     if (!best)
         return;
     for (size_t i = 0; i < best->count; i++) {
-        struct placed_pod *victim = cache_pod(cache, best->victims[i]->uid);
+        struct placed_pod *victim = cache_pod(c->cache, best->victims[i]->uid);
         if (!victim)
             continue;
         victim->preempted = true;
         victim->evicting = !victim->pod->terminating;
+    }
+    for (const struct nomination *other = best->node->nominations; other; other = other->next) {
+        if (other->pod->priority >= c->pod->priority)
+            continue;
+        ARRAY_GROW(out->overtaken, out->overtaken_count);
+        out->overtaken[out->overtaken_count++] = pod_info_ref(other->pod);
     }
     out->nominated = mem_strdup(best->node->name);
     out->victims = best->victims;
@@ -174,6 +180,7 @@ char *preempt(struct algorithm *a, struct cycle *c, struct node_info *const *nod
 {
     if (!c->template->may_preempt)
         return mem_strdup("not eligible due to preemptionPolicy=Never.");
+    out->keeps_nomination = false;
     const struct nomination *nomination = cache_nomination(c->cache, c->pod->uid);
     if (nomination && is_among(nomination->node, nodes, count) &&
         is_waiting_for_victims(c, nomination->node)) {
@@ -194,7 +201,7 @@ char *preempt(struct algorithm *a, struct cycle *c, struct node_info *const *nod
     for (size_t i = 0; i < a->extender_count && candidates.count && !err; i++)
         extender_preempt(&a->extenders[i], c, &candidates, &err);
     if (!err)
-        take_best(c->cache, &candidates, out);
+        take_best(c, &candidates, out);
     bool had_candidates = candidates.count;
     candidates_clear(&candidates);
     if (out->nominated && version_reached(37))

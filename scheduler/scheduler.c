@@ -54,8 +54,10 @@ static void describe_step(const struct outcome *o, const char *node)
 /* Notes the outcome in the cache, which is locked. Returns true if that frees room for others. */
 static bool assume_outcome(struct scheduler *s, struct queued_pod *qp, const struct outcome *o)
 {
-    if (o->is_error)
+    if (o->keeps_nomination)
         return false;
+    for (size_t i = 0; i < o->overtaken_count; i++)
+        cache_nominate(&s->cache, o->overtaken[i], NULL);
     if (!o->node) /* the pod may have been deleted meanwhile, which nobody would notice again */
         return cache_nominate(&s->cache, qp->pod, qp->removed ? NULL : o->nominated);
     const struct nomination *nomination = cache_nomination(&s->cache, qp->pod->uid);

@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/json/json_skim.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/api/devices.h"
 #include "scheduler/devices/extended.h"
 #include "scheduler/devices/stock.h"
@@ -79,8 +80,13 @@ static void take_pending_pod(struct watches *w, struct pod_info *p)
     }
     if (!config_profile(w->config, p->template->scheduler_name))
         return;
-    if (*p->nominated_node && !placed && !cache_nomination(w->cache, p->uid))
+    /* A nomination that we have not written yet stays. One that the pod's status changes follows
+     * it. */
+    const struct nomination *old = cache_nomination(w->cache, p->uid);
+    if (!placed && !same_text(old ? old->pod->nominated_node : "", p->nominated_node)) {
+        end_nomination(w, p->uid, p->nominated_node);
         cache_nominate(w->cache, p, p->nominated_node);
+    }
     queue_set(w->queue, p);
 }
 

@@ -6,31 +6,46 @@
 #include "scheduler/cache/node_matcher.h"
 #include "scheduler/framework.h"
 
-/* The values of a term's first requirement that the node has one of some names; or NULL. */
-static const cJSON *names_in(const cJSON *term)
+static const cJSON *names_in(const cJSON *field)
 {
-    const cJSON *field;
-    cJSON_ArrayForEach (field, json_get(term, "matchFields"))
-        if (same_text(json_str_or(field, "key", ""), "metadata.name") &&
-            same_text(json_str_or(field, "operator", ""), "In"))
-            return json_get(field, "values");
-    return NULL;
+    bool names_nodes = same_text(json_str_or(field, "key", ""), "metadata.name") &&
+                       same_text(json_str_or(field, "operator", ""), "In");
+    return names_nodes ? json_get(field, "values") : NULL;
+}
+
+/* Adds the names that all of the term's requirements allow. False if none of them names nodes. */
+static bool add_names_of_term(const cJSON *term, struct strmap *names)
+{
+    const cJSON *fields = json_get(term, "matchFields"), *first, *other, *name;
+    cJSON_ArrayForEach (first, fields)
+        if (names_in(first))
+            break;
+    cJSON_ArrayForEach (name, names_in(first)) {
+        bool is_allowed = cJSON_IsString(name);
+        cJSON_ArrayForEach (other, fields)
+            is_allowed = is_allowed &&
+                         (!names_in(other) || json_has_str(names_in(other), name->valuestring));
+        if (is_allowed)
+            strmap_add(names, name->valuestring);
+    }
+    return first != NULL;
 }
 
 /* When every term names its nodes, as for the pods of a DaemonSet, no others are looked at. */
 static void find_named_nodes(struct cycle *c)
 {
-    const cJSON *terms = json_get(c->template->required_nodes, "nodeSelectorTerms"), *term, *name;
+    const cJSON *terms = json_get(c->template->required_nodes, "nodeSelectorTerms"), *term;
     cleanup_strmap struct strmap names = {0};
-    cJSON_ArrayForEach (term, terms) {
-        if (!names_in(term))
-            return;
-        cJSON_ArrayForEach (name, names_in(term))
-            if (cJSON_IsString(name))
-                strmap_add(&names, name->valuestring);
-    }
-    if (!names.count)
+    if (!cJSON_GetArraySize(terms))
         return;
+    cJSON_ArrayForEach (term, terms)
+        if (!add_names_of_term(term, &names))
+            return;
+    if (!names.count) {
+        c->rejected = "pod affinity terms conflict";
+        c->rejected_until = plugin_node_affinity.events;
+        return;
+    }
     c->named_nodes = CYCLE_ARRAY(c, struct node_info *, names.count);
     c->named_count = 0;
     STRMAP_EACH (e, &names) {

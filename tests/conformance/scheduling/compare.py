@@ -120,9 +120,7 @@ class Scheduler:
         node, scores = decided["spec"].get("nodeName"), self.scores_of(name)
         api.must("DELETE", f"{pods_path(pod)}/{name}")
         if not node:
-            # In Kubernetes 1.34, the plugin for resource claims adds a remark for every pod, or fails if it has not run.
-            message = decided["status"]["conditions"][0]["message"].replace(" no new claims to deallocate,", "")
-            return {"message": re.sub(r"(not found\.) (not found|preemption: .* not helpful for scheduling\.)$", r"\1", message)}, None
+            return {"message": decided["status"]["conditions"][0]["message"]}, None
         victims = missing_pods()
         if any(running[victim][0]["spec"]["nodeName"] != node for victim in victims):
             time.sleep(1)  # the first evictions made room elsewhere, and the last may still be under way
