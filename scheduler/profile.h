@@ -24,6 +24,7 @@ struct profile {
     int64_t weights[PLUGINS_MAX]; /* of the scorers */
     size_t filter_count, scorer_count;
     bool preempts, deallocates_claims; /* the postFilter plugins */
+    bool awaits_claims;                /* DynamicResources is a preEnqueue plugin */
 
     /* NodeResourcesFit */
     enum { LEAST_ALLOCATED, MOST_ALLOCATED, REQUESTED_TO_CAPACITY_RATIO } strategy;

@@ -80,12 +80,14 @@ static bool awaits_evictions(const struct cache *cache, const struct pod_info *p
 }
 
 /* With the cache locked. Ends the flight of a pod that needs no attempt now. */
-static bool skip_pod(struct scheduler *s, struct queued_pod *qp)
+static bool skip_pod(struct scheduler *s, struct queued_pod *qp, const struct profile *profile)
 {
     if (qp->removed || cache_pod(&s->cache, qp->pod->uid))
         queue_done(s->queue, qp);
     else if (awaits_evictions(&s->cache, qp->pod))
         queue_retry(s->queue, qp, EVENT_ALL, true);
+    else if (profile->awaits_claims && !device_claims_exist(&s->watches.owners, qp->pod))
+        queue_retry(s->queue, qp, EVENT_DEVICE, false);
     else
         return false;
     return true;
@@ -105,15 +107,15 @@ static void schedule_one(struct scheduler *s, struct queued_pod *qp)
 {
     int64_t started_us = time_monotonic_us();
     cleanup_pod struct pod_info *p = pod_info_ref(qp->pod);
+    const struct profile *profile = config_profile(s->config, p->template->scheduler_name);
     cache_lock(&s->cache); /* the watches remove pods from the queue only with this lock */
-    if (skip_pod(s, qp)) {
+    if (skip_pod(s, qp, profile)) {
         cache_unlock(&s->cache);
         return;
     }
     struct step *step = begin_step(qp);
     struct outcome o;
-    schedule_pod(&s->algorithm, p, config_profile(s->config, p->template->scheduler_name),
-                 step != NULL, &o);
+    schedule_pod(&s->algorithm, p, profile, step != NULL, &o);
     cleanup_free char *node = o.node ? mem_strdup(o.node->name) : NULL;
     bool frees_room = assume_outcome(s, qp, &o);
     queue_event(s->queue, frees_room ? EVENT_ROOM : 0, NULL, NULL);

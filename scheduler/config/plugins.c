@@ -217,6 +217,7 @@ static void apply_lists(struct profile *p, const struct plugin_list *lists)
     }
     p->preempts = find_listed(&lists[POST_FILTER], find_known("DefaultPreemption"));
     p->deallocates_claims = find_listed(&lists[POST_FILTER], find_known("DynamicResources"));
+    p->awaits_claims = find_listed(&lists[PRE_ENQUEUE], find_known("DynamicResources"));
     p->checks_all_resources = find_listed(&lists[FILTER], find_known("NodeResourcesFit"));
 }
 

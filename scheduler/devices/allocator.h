@@ -6,6 +6,7 @@ enum {
     CLAIM_DEVICES_MAX = 32,
     POD_DEVICES_MAX = 256, /* bounds the depth of the search */
     SUBREQUESTS_MAX = 8,
+    ALLOCATOR_TIMEOUT_CODE = 504, /* of the only error that concerns just one node */
 };
 #define ALLOCATOR_TIMED_OUT "timed out trying to allocate devices"
 
@@ -25,7 +26,7 @@ struct device_request {
     bool all, admin_access;
     struct kube_object *class;
     struct cel_program **selectors; /* of the class and of the request */
-    size_t selector_count;
+    size_t selector_count, class_selector_count;
     struct device_candidate *candidates; /* on the node that is being searched */
     size_t candidate_count;
 };
@@ -54,6 +55,7 @@ bool allocator_add_claim(struct allocator *a, const struct kube_object *claim,
 /* Drops all requests but the first `count`. */
 void allocator_keep_requests(struct allocator *a, size_t count);
 void allocator_clear(struct allocator *a);
+/* After an error, the request has the candidates that were found before it. */
 bool request_find_candidates(const struct allocator *a, struct device_request *r,
                              const struct node_info *n, struct error **err);
 /* Is a constraint or a configuration of the claim about this request? */

@@ -18,6 +18,9 @@ struct device_plan {
 /* --- ../plugins/dynamic_resources.c; with the cache locked, at the end of a cycle --- */
 /* For a node that passed the filter. NULL: the pod has no claims. */
 struct device_plan *device_plan_new(struct cycle *c, const struct node_info *n);
+/* Until all claims of a pod exist and are not being deleted, it is not tried, and gets no
+ * condition. */
+bool device_claims_exist(const struct owners *o, const struct pod_info *p);
 /* When no node fits: a claim that nobody else uses and whose devices kept the pod from a node. A
  * reference, or NULL. */
 struct kube_object *device_claim_in_the_way(const struct cycle *c);

@@ -9,6 +9,7 @@
 #include "common/api/taints.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 #include "scheduler/devices/allocator.h"
 
 static bool compile_selectors(struct device_request *r, const cJSON *selectors, struct error **err)
@@ -45,6 +46,8 @@ static bool add_request(struct allocator *a, const struct device_request *reques
         error_setf(err, "request %s: device class %s does not exist", r->name, class);
         return false;
     }
+    r->class_selector_count =
+        (size_t)cJSON_GetArraySize(json_path(r->class->json, "spec.selectors"));
     return compile_selectors(r, json_path(r->class->json, "spec.selectors"), err) &&
            compile_selectors(r, json_get(r->json, "selectors"), err);
 }
@@ -160,11 +163,15 @@ static bool is_selected(const struct allocator *a, const struct device_request *
 {
     for (size_t i = 0; i < r->selector_count; i++) {
         if (time_monotonic_ms() > a->deadline_ms) {
-            error_setf(err, ALLOCATOR_TIMED_OUT);
+            error_set(err, ALLOCATOR_TIMEOUT_CODE, "", ALLOCATOR_TIMED_OUT);
             return false;
         }
         if (!cel_device_matches(r->selectors[i], d->driver, d->json, err)) {
-            error_wrap(err, "claim %s: request %s: CEL runtime error", r->claim->key, r->name);
+            if (i < r->class_selector_count)
+                error_wrap(err, "class %s: selector #%zu: CEL runtime error", r->class->name, i);
+            else
+                error_wrap(err, "claim %s: selector #%zu: CEL runtime error", r->claim->key,
+                           i - r->class_selector_count);
             return false;
         }
     }
@@ -192,9 +199,18 @@ bool request_find_candidates(const struct allocator *a, struct device_request *r
     drop_candidates(r);
     for (struct device *d = NULL; !why && (d = inventory_next(a->inventory, n, d));) {
         cleanup_json cJSON *consumed = d->shareable ? cJSON_CreateObject() : NULL;
-        if (!is_selected(a, r, d, &why) || !has_capacity(r, d, consumed))
+        /* Kubernetes 1.34 uses an incomplete pool, unless a request wants all devices. */
+        bool is_updating = !device_pool_is_complete(d),
+             is_taken = d->exclusive_users && !r->admin_access;
+        if (is_updating && r->all && !version_reached(35))
+            error_setf(
+                &why,
+                "claim %s, request %s: asks for all devices, but resource pool %s/%s is currently being updated",
+                r->claim->key, r->name, d->driver, d->pool);
+        if (why || (is_taken && !r->all) || !is_selected(a, r, d, &why) ||
+            !has_capacity(r, d, consumed))
             continue;
-        if (!device_pool_is_complete(d) || (d->exclusive_users && !r->admin_access) ||
+        if ((is_updating && version_reached(35)) || is_taken ||
             is_tainted(a, d, json_get(r->json, "tolerations"))) {
             some_unusable = true;
             continue;
@@ -202,7 +218,7 @@ bool request_find_candidates(const struct allocator *a, struct device_request *r
         ARRAY_GROW(r->candidates, r->candidate_count);
         r->candidates[r->candidate_count++] = (struct device_candidate){d, json_dup(consumed)};
     }
-    if (r->all && some_unusable)
+    if (r->all && (some_unusable || why))
         drop_candidates(r);
     if (!why)
         return true;

@@ -4,6 +4,7 @@
 #include "common/api/node_selector.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 #include "scheduler/devices/allocator.h"
 
 static void copy_member(cJSON *to, const cJSON *from, const char *name)
@@ -43,26 +44,45 @@ static cJSON *add_config(cJSON *allocation, const cJSON *config, const char *sou
     return copy;
 }
 
-static void add_class_configs(cJSON *allocation, const struct device_request *r)
+static bool uses_class_of(const struct device_pick *p, const struct device_request *r)
 {
-    const cJSON *config;
-    cJSON_ArrayForEach (config, json_path(r->class->json, "spec.config")) {
-        cJSON *added = add_config(allocation, config, "FromClass");
-        cJSON_AddItemToArray(json_ensure_array(added, "requests"), cJSON_CreateString(r->name));
-    }
+    return p->request->claim == r->claim && p->request->class == r->class;
 }
 
-/* Without those for subrequests that were not chosen. */
+/* A class's configuration is added once, at the first pick that uses it, and names all of its
+ * requests. */
+static void add_class_configs(cJSON *allocation, const struct allocator *a, size_t pick)
+{
+    const struct device_request *r = a->picks[pick].request;
+    cleanup_json cJSON *names = cJSON_CreateArray();
+    for (size_t i = 0; i < a->pick_count; i++) {
+        if (!uses_class_of(&a->picks[i], r))
+            continue;
+        if (i < pick)
+            return;
+        if (!json_has_str(names, a->picks[i].request->name))
+            json_append_str(names, a->picks[i].request->name);
+    }
+    const cJSON *config;
+    cJSON_ArrayForEach (config, json_path(r->class->json, "spec.config"))
+        json_set(add_config(allocation, config, "FromClass"), "requests", json_dup(names));
+}
+
+/* Without those for subrequests that were not chosen. Kubernetes 1.34 repeats a configuration for
+ * each request that it names. */
 static void add_claim_configs(cJSON *allocation, const struct allocator *a,
                               const struct kube_object *claim)
 {
     const cJSON *config;
     cJSON_ArrayForEach (config, json_path(claim->json, "spec.devices.config")) {
-        bool applies = false;
-        for (size_t i = 0; i < a->pick_count; i++)
-            applies |= a->picks[i].request->claim == claim &&
-                       request_is_named(a->picks[i].request, config);
-        if (applies)
+        bool is_for_all = !cJSON_GetArraySize(json_get(config, "requests"));
+        size_t copies = is_for_all;
+        for (size_t i = 0; i < a->pick_count && !is_for_all; i++) {
+            const struct device_request *r = a->picks[i].request;
+            copies += r->claim == claim && (!i || a->picks[i - 1].request != r) &&
+                      request_is_named(r, config);
+        }
+        for (size_t i = 0; i < copies && (!i || !version_reached(35)); i++)
             add_config(allocation, config, "FromClaim");
     }
 }
@@ -110,8 +130,7 @@ cJSON *allocator_result(const struct allocator *a, const struct kube_object *cla
             continue;
         cJSON_AddItemToArray(json_ensure_array(allocation, "devices.results"), device_result(p));
         narrow_term(term, p->candidate->device, n);
-        if (!i || a->picks[i - 1].request != p->request)
-            add_class_configs(allocation, p->request);
+        add_class_configs(allocation, a, i);
     }
     add_claim_configs(allocation, a, claim);
     if (term->child)

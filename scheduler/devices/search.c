@@ -67,6 +67,24 @@ static bool pick_devices(struct allocator *a, size_t request, size_t from, size_
     return false;
 }
 
+static size_t devices_wanted(const struct device_request *r)
+{
+    return r->all ? r->candidate_count : (size_t)json_int(r->json, "count", 1);
+}
+
+/* Counts the requests of this one's claim, up to it, that have no alternatives. */
+static bool is_within_claim_limit(const struct allocator *a, const struct device_request *last,
+                                  struct error **err)
+{
+    size_t count = 0;
+    for (const struct device_request *r = a->requests; r <= last; r++)
+        count += r->claim == last->claim && r->ways == 1 ? devices_wanted(r) : 0;
+    if (count > CLAIM_DEVICES_MAX)
+        error_setf(err, "claim %s: number of requested devices %zu exceeds the claim limit of %d",
+                   last->claim->key, count, CLAIM_DEVICES_MAX);
+    return count <= CLAIM_DEVICES_MAX;
+}
+
 /* first: the place of a request's first way. */
 static bool satisfy_from(struct allocator *a, size_t first)
 {
@@ -76,7 +94,7 @@ static bool satisfy_from(struct allocator *a, size_t first)
         a->steps_left = 0;
     for (size_t i = first; i < first + a->requests[first].ways; i++) {
         const struct device_request *r = &a->requests[i];
-        size_t wanted = r->all ? r->candidate_count : (size_t)json_int(r->json, "count", 1);
+        size_t wanted = devices_wanted(r);
         if (wanted && wanted <= CLAIM_DEVICES_MAX && a->pick_count + wanted <= POD_DEVICES_MAX &&
             pick_devices(a, i, 0, wanted))
             return true;
@@ -88,14 +106,23 @@ bool allocator_search(struct allocator *a, const struct node_info *n, struct err
 {
     a->pick_count = 0;
     a->steps_left = STEPS_MAX;
-    for (size_t i = 0; i < a->request_count; i++) {
+    /* As in Kubernetes, a selector's error does not matter if the devices before it are enough. */
+    struct error *first_error = NULL;
+    bool is_possible = true;
+    for (size_t i = 0; i < a->request_count && is_possible; i++) {
         struct device_request *r = &a->requests[i];
-        if (!request_find_candidates(a, r, n, err) || (r->ways == 1 && !r->candidate_count))
-            return false;
+        struct error **why = first_error ? NULL : &first_error;
+        bool is_complete = request_find_candidates(a, r, n, why);
+        is_possible = (!is_complete || is_within_claim_limit(a, r, why)) &&
+                      (r->ways > 1 || r->candidate_count);
     }
-    if (satisfy_from(a, 0))
+    if (is_possible && satisfy_from(a, 0)) {
+        error_free(first_error);
         return true;
-    if (a->steps_left <= 0)
-        error_setf(err, ALLOCATOR_TIMED_OUT);
+    }
+    if (first_error)
+        error_move(err, first_error);
+    else if (a->steps_left <= 0)
+        error_set(err, ALLOCATOR_TIMEOUT_CODE, "", ALLOCATOR_TIMED_OUT);
     return false;
 }

@@ -51,16 +51,53 @@ static const cJSON *allocation_of(const struct kube_object *claim)
 
 /* --- the pod's claims --- */
 
-static bool claim_is_usable(const struct cycle *c, const struct kube_object *claim,
-                            bool from_template, struct error **err)
+/* *claim becomes a reference to the claim behind one of spec.resourceClaims, or stays NULL if the
+ * pod's status says that none is needed. */
+static bool find_claim(const struct owners *o, const struct pod_info *p, const cJSON *pod_claim,
+                       struct kube_object **claim, struct error **err)
 {
-    cleanup_json cJSON *pod = pod_info_identity(c->pod);
-    if (json_path(claim->json, "metadata.deletionTimestamp"))
-        error_setf(err, "resourceclaim \"%s\" is being deleted", claim->name);
-    else if (from_template && !claim_is_of_pod(claim->json, pod))
+    const cJSON *named = pod_claim;
+    if (!json_get(pod_claim, "resourceClaimName"))
+        cJSON_ArrayForEach (named, p->extras->claim_statuses) {
+            if (json_equal(json_get(named, "name"), json_get(pod_claim, "name")))
+                break;
+        }
+    const char *name = json_str(named, "resourceClaimName");
+    if (named && !name)
+        return true;
+    cleanup_json cJSON *pod = pod_info_identity(p);
+    *claim = name ? informer_get_ns(o->resource_claims, p->ns, name) : NULL;
+    if (!name)
+        error_setf(err, "pod \"%s\": ResourceClaim not created yet", p->key);
+    else if (!*claim)
+        error_setf(err, "could not find ResourceClaim \"%s/%s\"", p->ns, name);
+    else if (json_path((*claim)->json, "metadata.deletionTimestamp"))
+        error_setf(err, "resourceclaim \"%s\" is being deleted", name);
+    else if (named != pod_claim && !claim_is_of_pod((*claim)->json, pod))
         error_setf(err, "ResourceClaim %s was not created for pod %s (pod is not owner)",
-                   claim->key, c->pod->key);
-    else if (device_claim_other_users(claim->json, c->pod) >= USERS_MAX)
+                   (*claim)->key, p->key);
+    else
+        return true;
+    return false;
+}
+
+bool device_claims_exist(const struct owners *o, const struct pod_info *p)
+{
+    const cJSON *pod_claim;
+    if (!p->template->claims_devices)
+        return true;
+    cJSON_ArrayForEach (pod_claim, json_get(p->template->spec, "resourceClaims")) {
+        cleanup_object struct kube_object *claim = NULL;
+        if (!find_claim(o, p, pod_claim, &claim, NULL))
+            return false;
+    }
+    return true;
+}
+
+static bool claim_is_usable(const struct cycle *c, const struct kube_object *claim,
+                            struct error **err)
+{
+    if (device_claim_other_users(claim->json, c->pod) >= USERS_MAX)
         error_setf(err, "resourceclaim in use");
     else if (!allocation_of(claim) && strmap_find(&c->cache->assumed_allocations, claim->uid))
         error_setf(err, "resource claim %s is in the process of being allocated", claim->key);
@@ -69,31 +106,17 @@ static bool claim_is_usable(const struct cycle *c, const struct kube_object *cla
     return false;
 }
 
-/* Adds the claim behind one of spec.resourceClaims. */
 static bool add_claim(struct cycle *c, const cJSON *pod_claim, struct error **err)
 {
-    const cJSON *named = pod_claim;
-    if (!json_get(pod_claim, "resourceClaimName"))
-        cJSON_ArrayForEach (named, c->pod->extras->claim_statuses) {
-            if (json_equal(json_get(named, "name"), json_get(pod_claim, "name")))
-                break;
-        }
-    if (!named) {
-        error_setf(err, "pod \"%s\": ResourceClaim not created yet", c->pod->key);
+    cleanup_object struct kube_object *claim = NULL;
+    if (!find_claim(c->owners, c->pod, pod_claim, &claim, err) ||
+        (claim && !claim_is_usable(c, claim, err)))
         return false;
-    }
-    const char *name = json_str(named, "resourceClaimName");
-    if (!name) /* the status says that none is needed */
-        return true;
-    cleanup_object struct kube_object *claim =
-        informer_get_ns(c->owners->resource_claims, c->pod->ns, name);
     if (!claim)
-        error_setf(err, "could not find ResourceClaim \"%s/%s\"", c->pod->ns, name);
-    if (!claim || !claim_is_usable(c, claim, named != pod_claim, err))
-        return false;
+        return true;
     struct kube_object_list *list = &c->devices->claims;
     for (size_t i = 0; i < list->count; i++)
-        if (!strcmp(list->items[i]->name, name))
+        if (!strcmp(list->items[i]->name, claim->name))
             return true;
     ARRAY_GROW(list->items, list->count);
     list->items[list->count++] = kube_object_ref(claim);
@@ -212,6 +235,9 @@ static enum verdict filter(struct cycle *c, struct node_info *n)
     }
     cleanup_error struct error *why = NULL;
     if (!s || !search_node(c, n, &why)) {
+        if (why && why->code != ALLOCATOR_TIMEOUT_CODE)
+            c->error = arena_printf(&c->arena, "running \"DynamicResources\" filter plugin: %s",
+                                    error_message(why));
         reasons_add_count(c->reasons, why ? error_message(why) : "cannot allocate all claims", 1);
         return VERDICT_UNRESOLVABLE;
     }
