@@ -5,6 +5,7 @@
  * its claim in the spec, so that a second try finds what the first has made. */
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/tls/sha256.h"
@@ -196,6 +197,11 @@ static bool make_claims(struct controller *c, const cJSON *pod, struct error **e
                            error_message(e));
             return write_settled(false, &e, NULL, err);
         }
+        if (have)
+            recorder_event(
+                s->recorder, pod, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                "The deleted ResourceClaim %s was replaced at once. Kubernetes would leave the pod without a claim.",
+                have);
         set_status(statuses, name, made);
     }
     return write_pod_status(c, pod, statuses, err);
@@ -391,12 +397,10 @@ static void enqueue_claiming_pods(struct controller *c, const char *value)
 static void on_claim(void *userdata, enum informer_event event, const struct kube_object *old,
                      const struct kube_object *new_object)
 {
-    /* As in Kubernetes, a claim that a user deletes is made again only when its pod changes. */
-    if (event == INFORMER_DELETED)
-        return;
-    const struct kube_object *claim = new_object;
+    const struct kube_object *claim = new_object ? new_object : old;
     const cJSON *ref = controller_ref(claim->json);
-    enqueue(userdata, CLAIM_KEY, claim->ns, claim->name);
+    if (event != INFORMER_DELETED)
+        enqueue(userdata, CLAIM_KEY, claim->ns, claim->name);
     if (ref && !strcmp(json_str_or(ref, "kind", ""), "Pod"))
         enqueue(userdata, POD_KEY, claim->ns, json_str_or(ref, "name", ""));
     if (!old || !json_path(old->json, "status.allocation"))
