@@ -295,30 +295,71 @@ static void add_gated_condition(cJSON *status)
                   "SchedulingGated", "Scheduling is blocked due to non-empty scheduling gates");
 }
 
-/* The pod's own values of the labels that a term names join its selector. */
-static void join_selector(cJSON *term, const cJSON *labels, struct json_index *index)
+typedef void term_visitor(cJSON *term, const struct field_path *p, void *context);
+
+/* Visits the terms of pod affinity and the spread constraints. */
+static void each_selecting_term(const cJSON *spec, term_visitor *visit, void *context)
 {
+    static const char *const lists[] = {
+        "affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution",
+        "affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution",
+        "affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution",
+        "affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution",
+        "topologySpreadConstraints"};
+    for (size_t l = 0; l < ARRAY_LEN(lists); l++) {
+        int i = 0;
+        cJSON *item;
+        cJSON_ArrayForEach (item, json_path(spec, lists[l])) {
+            const struct field_path *at = PATH_INDEX(PATH_CHILD(PATH_ROOT("spec"), lists[l]), i++);
+            cJSON *inner = json_get(item, "podAffinityTerm");
+            visit(inner ? inner : item, inner ? PATH_CHILD(at, "podAffinityTerm") : at, context);
+        }
+    }
+}
+
+struct indexed_labels {
+    const cJSON *labels;
+    struct json_index *index;
+};
+
+/* The pod's own values of the labels that a term names join its selector. */
+static void join_selector(cJSON *term, const struct field_path *p, void *context)
+{
+    (void)p;
+    const struct indexed_labels *own = context;
     cJSON *selector = json_get(term, "labelSelector");
     if (!cJSON_IsObject(selector))
         return;
-    label_selector_join_keys(selector, json_get(term, "matchLabelKeys"), labels, index, "In");
-    label_selector_join_keys(selector, json_get(term, "mismatchLabelKeys"), labels, index, "NotIn");
+    label_selector_join_keys(selector, json_get(term, "matchLabelKeys"), own->labels, own->index,
+                             "In");
+    label_selector_join_keys(selector, json_get(term, "mismatchLabelKeys"), own->labels, own->index,
+                             "NotIn");
 }
 
 static void join_selectors(cJSON *pod)
 {
-    static const char *const kinds[] = {"podAffinity", "podAntiAffinity"};
     cleanup_json_index struct json_index index = {0};
-    const cJSON *labels = json_path(pod, "metadata.labels");
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        const cJSON *affinity = json_get(json_path(pod, "spec.affinity"), kinds[i]);
-        cJSON *required = json_get(affinity, "requiredDuringSchedulingIgnoredDuringExecution"),
-              *preferred = json_get(affinity, "preferredDuringSchedulingIgnoredDuringExecution"),
-              *t;
-        cJSON_ArrayForEach (t, required)
-            join_selector(t, labels, &index);
-        cJSON_ArrayForEach (t, preferred)
-            join_selector(json_get(t, "podAffinityTerm"), labels, &index);
+    each_selecting_term(json_get(pod, "spec"), join_selector,
+                        &(struct indexed_labels){json_path(pod, "metadata.labels"), &index});
+}
+
+/* After the keys have joined the selector, one that was there already appears twice. */
+static void check_joined_selector(cJSON *term, const struct field_path *p, void *errors)
+{
+    cleanup_strmap struct strmap places = {0}, seen = {0};
+    int count = 0;
+    EACH (key, json_get(term, "matchLabelKeys"))
+        strmap_at(&places, cJSON_IsString(key) ? key->valuestring : "")->number = count++;
+    if (!count)
+        return;
+    EACH (label, json_path(term, "labelSelector.matchLabels"))
+        strmap_add(&seen, label->string ? label->string : "");
+    EACH (expression, json_path(term, "labelSelector.matchExpressions")) {
+        const char *key = text_of(expression, "key");
+        if (!strmap_add(&seen, key) && strmap_has(&places, key))
+            field_invalid(errors, PATH_INDEX(p, (int)strmap_number(&places, key, 0)),
+                          json_get(expression, "key"),
+                          "exists in both matchLabelKeys and labelSelector");
     }
 }
 
@@ -637,6 +678,7 @@ static void validate_pod(const cJSON *object, const cJSON *old, const struct sub
         return;
     }
     check_apparmor_fields_match(object, SPEC, e);
+    each_selecting_term(spec, check_joined_selector, e);
     check_unset(spec, "ephemeralContainers", "cannot be set on create", SPEC, e);
     if (json_get(spec, "schedulingGates"))
         check_unset(spec, "nodeName", "cannot be set until all schedulingGates have been cleared",
