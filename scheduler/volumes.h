@@ -11,8 +11,9 @@
 struct wanted_claim {
     struct kube_object *claim;
     struct kube_object *volume; /* of a bound claim; NULL if it does not exist */
-    int64_t size;               /* what the claim requests, in bytes */
-    struct kube_object *class;  /* of a claim that waits for its pod */
+    bool is_ephemeral;
+    int64_t size;              /* what the claim requests, in bytes */
+    struct kube_object *class; /* of a claim that waits for its pod */
 
     /* Prepared by VolumeBinding. */
     const struct node_matcher *nodes; /* that can reach the volume, or have one provisioned */

@@ -76,7 +76,7 @@ static const char *look_up_claims(struct cycle *c, struct volume_state *s)
     const char *reasons[3] = {0};
     for (const struct pod_claim *named = c->pod->extras->claims;
          s->count < c->pod->extras->claim_count; named++) {
-        struct wanted_claim w = {0};
+        struct wanted_claim w = {.is_ephemeral = named->ephemeral};
         const char *why = look_up_claim(c, named, &w);
         int rank = !w.claim && !named->ephemeral ? 0 : why != unbound_immediate ? 1 : 2;
         reasons[rank] = reasons[rank] ? reasons[rank] : why;

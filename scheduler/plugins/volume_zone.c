@@ -38,9 +38,10 @@ static bool has_zones(const struct node_info *n)
     return false;
 }
 
+/* kube-scheduler does not look at the labels of an ephemeral volume. */
 static const cJSON *labels_of(const struct wanted_claim *w)
 {
-    return w->volume ? json_path(w->volume->json, "metadata.labels") : NULL;
+    return w->volume && !w->is_ephemeral ? json_path(w->volume->json, "metadata.labels") : NULL;
 }
 
 static bool pre_filter(struct cycle *c)
