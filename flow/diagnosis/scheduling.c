@@ -19,6 +19,40 @@ static bool check_gates(struct inquiry *inquiry, const cJSON *pod)
     return names.len != 0;
 }
 
+/* The scheduler says nothing about a pod while one of its ResourceClaims is missing. */
+static bool check_device_claims(struct inquiry *inquiry, const cJSON *pod)
+{
+    size_t before = inquiry->reported;
+    const cJSON *wanted, *status;
+    cJSON_ArrayForEach (wanted, json_path(pod, "spec.resourceClaims")) {
+        cJSON_ArrayForEach (status, json_path(pod, "status.resourceClaimStatuses"))
+            if (json_equal_at(status, wanted, "name"))
+                break;
+        const char *claim = json_str(status ? status : wanted, "resourceClaimName");
+        const char *name = claim || status ? claim : json_str(wanted, "resourceClaimTemplateName");
+        const char *kind = claim ? "ResourceClaim" : "ResourceClaimTemplate";
+        const char *resource =
+            claim ? "resourceclaims.resource.k8s.io" : "resourceclaimtemplates.resource.k8s.io";
+        bool missing = false;
+        const cJSON *found =
+            name ? inquiry_get(inquiry, resource, namespace_of(pod), name, &missing) : NULL;
+        const cJSON *refusal = inquiry_event(
+            inquiry, pod, (struct event_filter){.reasons = "FailedResourceClaimCreation"});
+        if (missing || is_being_deleted(found)) {
+            cJSON *finding = report(inquiry, pod, STUCK, "scheduler",
+                                    SAY("missing-device-claim", ARG(kind, kind), ARG(claim, name),
+                                        ARG(isMissing, missing)));
+            confirm_field(finding, found, "metadata.deletionTimestamp");
+            if (missing)
+                confirm_absent(finding, kind, namespace_of(pod), name);
+        } else if (name && !claim && refusal) {
+            report_refusal(inquiry, pod, SAY("action/get-claim"),
+                           json_str_or(refusal, "message", ""));
+        }
+    }
+    return inquiry->reported > before;
+}
+
 /* The reasons by node of the scheduler's last attempt, if the collector has them. */
 static const cJSON *verdicts_of(struct inquiry *inquiry, const cJSON *pod)
 {
@@ -109,6 +143,17 @@ static bool check_queued(struct inquiry *inquiry, const cJSON *pod, const char *
     return true;
 }
 
+/* The scheduler's message without its remarks on preemption and, before 1.36, on ResourceClaims. */
+static char *reasons_in(const char *message)
+{
+    static const char *const remarks[] = {" no new claims to deallocate", " still not schedulable",
+                                          " preemption:"};
+    const char *end = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(remarks) && !end; i++)
+        end = strstr(message, remarks[i]);
+    return mem_strndup(message, end ? (size_t)(end - message) : strlen(message));
+}
+
 static void report_no_fit(struct inquiry *inquiry, const cJSON *pod, const char *message)
 {
     const char *nominated = json_str(pod, "status.nominatedNodeName");
@@ -124,9 +169,7 @@ static void report_no_fit(struct inquiry *inquiry, const cJSON *pod, const char 
     confirm_part(finding, pod, condition_of(pod, "PodScheduled"));
     if (!finding)
         return;
-    const char *preemption = strstr(message, " preemption:");
-    cleanup_free char *reasons =
-        mem_strndup(message, preemption ? (size_t)(preemption - message) : strlen(message));
+    cleanup_free char *reasons = reasons_in(message);
     add_node_reasons(inquiry, finding, pod, verdicts_of(inquiry, pod));
     add_detail(finding, SAY("no-node-fits/scheduler", ARG(message, reasons)));
     advise_on(inquiry, finding, pod, reasons);
@@ -152,7 +195,8 @@ void examine_unscheduled_pod(struct inquiry *inquiry, const cJSON *pod)
     const char *scheduler = json_str_or(pod, "spec.schedulerName", "default-scheduler");
     bool is_default = same_text(scheduler, "default-scheduler");
     int64_t waited = inquiry_age_of_spec(inquiry, pod);
-    if (check_gates(inquiry, pod) || examine_claims_of_pod(inquiry, pod))
+    if (check_gates(inquiry, pod) || examine_claims_of_pod(inquiry, pod) ||
+        check_device_claims(inquiry, pod))
         return;
     if (field_is(attempt, "reason", "Unschedulable,SchedulerError")) {
         if (is_default)

@@ -68,6 +68,7 @@ says deployments.v1.apps/lonely 'podAffinity needs a running pod with app=nobody
 says deployment/ported 'worker-1: host port 31999 is taken by the pod stuck/ported-'
 says ds/nowhere 'no node matches.*no label gpu=yes'
 says po/gated 'scheduling gate example.com/approval'
+says pod/deviceless 'ResourceClaim nosuch, which does not exist'
 says pod/unheard 'a scheduler named fancy'
 
 echo "== what a pod needs"

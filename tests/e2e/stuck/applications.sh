@@ -82,6 +82,7 @@ applications() {
     deployment ported 'ports: [{containerPort: 80, hostPort: 31999}]' "$ON_WORKER_1" 'replicas: 2'
     workload DaemonSet nowhere '' 'nodeSelector: {gpu: "yes"}'
     pod gated '' 'schedulingGates: [{name: example.com/approval}]'
+    pod deviceless '' 'resourceClaims: [{name: gpu, resourceClaimName: nosuch}]'
     pod unheard '' 'schedulerName: fancy'
 
     deployment typo 'image: skiff.local/busybox:nosuch, imagePullPolicy: IfNotPresent'
