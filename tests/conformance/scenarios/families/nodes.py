@@ -25,7 +25,7 @@ def placed_pod(random, name):
 
 
 def taint(random):
-    return {"key": random.choice(KEYS[:2]), "effect": random.choice(["NoExecute", "NoExecute", "NoExecute", "NoSchedule", "PreferNoSchedule"]),
+    return {"key": random.choice(KEYS[:2]), "effect": random.choice(["NoExecute"] * 3 + ["NoSchedule", "PreferNoSchedule"]),
             **random.choice([{}, {"value": "x"}]), **random.choice([{}, {}, {"timeAdded": "$AGO(7200)"}])}
 
 
@@ -43,7 +43,8 @@ def change(random, number, may_fall_silent):
     readiness = {"node": node, "Ready": random.choice(["True", "False", "False", "Unknown"])}
     return random.choice([
         add_taint, add_taint, add_taint, remove_taint, readiness, readiness, *[{"silence": node}] * 4 * may_fall_silent,
-        {"node": node, random.choice(CONDITIONS): random.choice(["True", "True", "False", "Unknown"])}, p.cordon(node, random.random() < 0.7),
+        {"node": node, random.choice(CONDITIONS): random.choice(["True", "True", "False", "Unknown"])},
+        p.cordon(node, random.random() < 0.7),
         p.set_labels(f"Node/$ID-{node}", system_labels(random)), {"create": placed_pod(random, f"late-{number}")},
         {"patch": pod, "type": "json", "with": [{"op": "add", "path": "/spec/tolerations/-", "value": toleration(random)}]},
         {"delete": pod, "grace": random.choice([None, 3600])}, {"evict": pod},
@@ -56,4 +57,5 @@ def generate(random):
     may_fall_silent = random.random() < 0.15
     steps = [{"create": [placed_pod(random, name) for name in "abcd"]}]
     steps += [change(random, number, may_fall_silent) for number in range(random.randint(4, 7))]
-    return {"nodes": nodes, "placement": True, **({"heartbeats": True, "cluster": SILENT_CLUSTER} if may_fall_silent else {}), "steps": steps}
+    heartbeats = {"heartbeats": True, "cluster": SILENT_CLUSTER} if may_fall_silent else {}
+    return {"nodes": nodes, "placement": True, **heartbeats, "steps": steps}

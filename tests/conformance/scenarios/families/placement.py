@@ -66,7 +66,8 @@ def claim_volumes(*names):
 
 
 def device_class(**more):
-    return {"kind": "DeviceClass", "name": "$ID-gpu", "spec": {"selectors": [{"cel": {"expression": f'device.driver == "{DRIVER}"'}}], **more}}
+    selector = {"cel": {"expression": f'device.driver == "{DRIVER}"'}}
+    return {"kind": "DeviceClass", "name": "$ID-gpu", "spec": {"selectors": [selector], **more}}
 
 
 def device_slice(node, count=1):
@@ -78,7 +79,8 @@ def device_slice(node, count=1):
 
 def device_claim(name, is_template=False, **more):
     spec = {"devices": {"requests": [{"name": "r", "exactly": {"deviceClassName": "$ID-gpu", **more}}]}}
-    return {"kind": "ResourceClaimTemplate" if is_template else "ResourceClaim", "name": name, "spec": {"spec": spec} if is_template else spec}
+    return {"kind": "ResourceClaimTemplate" if is_template else "ResourceClaim", "name": name,
+            "spec": {"spec": spec} if is_template else spec}
 
 
 def claim_devices(name, is_template=False):

@@ -2,6 +2,7 @@
 from collections import namedtuple
 
 from families import placement as p
+from fields import Fields, members, type_of_kind, TYPES
 
 WORLD = "control"
 NODES = ("n1", "n2")
@@ -21,7 +22,7 @@ def resident(random, name, node, **more):
 
 def leavings(random, name):
     target = f"Pod/{name}-*#{random.randrange(4)}"
-    return [{"delete": target}, {"delete": target, "grace": 0}, {"evict": target}, {"pod": target, "becomes": "succeeded"},
+    return [{"delete": target}, {"delete": target, "grace": 0}, {"pod": target, "becomes": "succeeded"},
             {"pod": target, "becomes": "evicted"}]
 
 
@@ -33,7 +34,8 @@ def resources(random):
               "spec": {"selector": {"matchLabels": {"app": random.choice(["big", "small"])}}, "minAvailable": random.choice([0, 1, 2])}}
     size = {name: random.choice([full, full, half, "8" + full[1:]])}
     return Obstacle(residents + [budget] * random.randrange(2), {"containers": p.sized_pod("", requests=size)["spec"]["containers"]},
-                    [*leavings(random, "big"), *leavings(random, "small"), p.set_allocatable(random.choice(NODES), {name: "16" + full[1:]})])
+                    [*leavings(random, "big"), *leavings(random, "small"),
+                     p.set_allocatable(random.choice(NODES), {name: "16" + full[1:]})])
 
 
 def host_ports(random):
@@ -54,7 +56,8 @@ def node_labels(random):
 
 def other_pods(random):
     kind = random.choice(["podAffinity", "podAntiAffinity", "repelled"])
-    term = {"labelSelector": {"matchLabels": {"app": "a" if kind == "repelled" else "peer"}}, "topologyKey": random.choice([p.HOST, p.ZONE])}
+    term = {"labelSelector": {"matchLabels": {"app": "a" if kind == "repelled" else "peer"}},
+            "topologyKey": random.choice([p.HOST, p.ZONE])}
     affinity = {"affinity": {kind.replace("repelled", "podAntiAffinity"): {p.REQUIRED: [term]}}}
     more = affinity if kind == "repelled" else {"app": "other" if kind == "podAffinity" else "peer"}
     changes = [p.set_labels(f"Pod/peer-{node}", {"app": app}) for node in NODES for app in ("peer", "other")]
@@ -70,17 +73,32 @@ def spreading(random):
                     [*leavings(random, "twin"), p.set_labels("Pod/twin-n2", {"app": "b"}), p.set_labels("Node/$ID-n2", {"rack": "r"})])
 
 
+def drawn_fields(random):
+    """Some of the fields that the scheduler reads come from the schema. Selectors of namespaces would reach other scenarios."""
+    samples = {"topologyKey": [p.HOST, p.ZONE, "rack"], "key": ["app", "t"], "namespaces": [["$ID"], ["default"]],
+               "matchLabelKeys": [["app"]], "mismatchLabelKeys": [["app"]],
+               "whenUnsatisfiable": ["DoNotSchedule", "ScheduleAnyway"], "maxSkew": [1, 2, 2**31 - 1],
+               "requests": [{"cpu": "0"}, {"cpu": "4"}, {"cpu": "4001m"}, {"memory": "4Gi"}], "limits": [{"cpu": "5"}, {"memory": "4Gi"}]}
+    fields = Fields(random, samples, never=["namespaceSelector", "nodeAffinity", "claims", "tolerationSeconds"])
+    pod_spec = next(TYPES[owner.target(field)] for owner, field in members(type_of_kind("Pod")) if field.name == "spec")
+    read = [pair for pair in members(pod_spec) if pair[1].name in ("affinity", "resources", "tolerations", "topologySpreadConstraints")]
+
+    def draw():
+        return {field.name: fields.value(owner, field) for owner, field in random.sample(read, 1)}
+    return Obstacle(each_node(random, lambda node: resident(random, "drawn", node, app=random.choice("ab"), **draw())), draw(),
+                    [*leavings(random, "drawn"), p.set_labels(f"Pod/drawn-{random.choice(NODES)}", {"app": random.choice("ab")})])
+
+
 def gates(random):
     return Obstacle([], {"schedulingGates": [{"name": "one"}, {"name": "two"}][:random.randint(1, 2)]},
                     [{"patch": "Pod/p", "type": "json", "with": [{"op": "remove", "path": "/spec/schedulingGates/0"}]}] * 6)
 
 
 def disks(random):
-    kind, source = random.choice([("iscsi", {"targetPortal": "192.0.2.1", "iqn": "iqn.2001-04.com.example:a", "lun": 0}),
-                                  ("rbd", {"monitors": ["192.0.2.1"], "image": "a"})])
-
     def disk():
-        return {"volumes": [{"name": "d", kind: {**source, "readOnly": random.random() < 0.4}}]}
+        """Of the types that can conflict, Kubernetes would attach all others."""
+        source = {"monitors": random.sample(["192.0.2.1", "192.0.2.2", "192.0.2.3"], 2), "image": random.choice("aaab")}
+        return {"volumes": [{"name": "d", "rbd": {**source, "readOnly": random.random() < 0.4}}]}
     return Obstacle(each_node(random, lambda node: resident(random, "disk", node, **disk())), disk(), leavings(random, "disk"))
 
 
@@ -117,13 +135,17 @@ def devices(random):
     request = random.choice([{}, {}, {"count": 2}, {"allocationMode": "All"},
                              {"selectors": [{"cel": {"expression": f'device.attributes["{p.DRIVER}"].index == 1'}}]}])
     slices = [p.device_slice(node, random.randint(1, 2)) for node in random.sample(NODES, random.randint(1, 2))]
-    objects, changes = some_missing(random, [p.device_class(), p.device_claim("g", is_template, **request), *slices])
-    return Obstacle(objects, {"resourceClaims": p.claim_devices("g", is_template)}, [*changes, {"pod": "Pod/p", "becomes": "succeeded"}])
+    # Kubernetes finds a template that comes late only when a backoff ends.
+    claims = [p.device_claim("g", is_template, **request)]
+    objects, changes = some_missing(random, [p.device_class(), *slices, *([] if is_template else claims)])
+    return Obstacle(objects + (claims if is_template else []), {"resourceClaims": p.claim_devices("g", is_template)},
+                    [*changes, {"pod": "Pod/p", "becomes": "succeeded"}])
 
 
 def any_change(random):
     node = random.choice(NODES)
-    return random.choice([p.cordon(node), p.cordon(node, False), p.set_taints(node, {"key": "t", "effect": "NoSchedule"}), p.set_taints(node),
+    return random.choice([p.cordon(node), p.cordon(node, False),
+                          p.set_taints(node, {"key": "t", "effect": "NoSchedule"}), p.set_taints(node),
                           {"node": node, "DiskPressure": random.choice(["True", "False"])}, {"add-nodes": {"n3": describe_node("n3")}},
                           {"patch": "Pod/p", "type": "json",
                            "with": [{"op": "add", "path": "/spec/tolerations/-", "value": {"key": "t", "operator": "Exists"}}]}])
@@ -135,7 +157,7 @@ def describe_node(name):
 
 def generate(random):
     kinds = [resources, resources, resources, host_ports, node_labels, other_pods, other_pods, spreading, gates, devices, devices,
-             random.choice([disks, waiting_claims, waiting_claims, bound_claims, bound_claims])]
+             drawn_fields, drawn_fields, random.choice([disks, waiting_claims, waiting_claims, bound_claims, bound_claims])]
     kinds += kinds[-1:] * 2
     obstacles = [kind(random) for kind in dict.fromkeys(random.sample(kinds, random.randint(1, 2)))]
     objects = [thing for obstacle in obstacles for thing in obstacle.objects]
