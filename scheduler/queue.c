@@ -2,9 +2,8 @@
  * cluster events take effect when it comes back, so no wake-up is lost.
  *
  * Identical unschedulable pods wait as a group, of which an event wakes only the first. If that pod
- * fails, so would the others. Otherwise it wakes the next two. So a freed slot costs a few
- * attempts, however many replicas wait for one. In a small group, a pod that fails for a new reason
- * wakes the next, so that all of them report it. */
+ * fails, so would the others; in a small group they still follow if its reason is new. Otherwise it
+ * wakes the next two. So a freed slot costs a few attempts, however many replicas wait for one. */
 #include "scheduler/queue.h"
 #include <assert.h>
 #include <string.h>
