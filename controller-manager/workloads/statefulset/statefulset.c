@@ -3,6 +3,7 @@
  * caches show the pods, revisions and status that the last one wrote. */
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -24,11 +25,13 @@
  * from the highest down. With podManagementPolicy OrderedReady one pod that is not available holds
  * up all that comes after it; with Parallel all of one kind is done at once.
  *
- * In one thing this controller does more than Kubernetes': a pod of an outdated template that
- * cannot come up does not hold up the template that would mend it (`hopeless`). There somebody has
- * to delete it. https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/ */
+ * It does two things that Kubernetes' controller does not, and reports them with an Event: it
+ * replaces a pod of a bad revision that holds up the corrected template
+ * (is_blocked_by_bad_revision), and it saves claims that are wanted again (save_waiting_claims).
+ * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/ */
 
 enum { BURST = 500, STALE_CACHE_RECHECK_MS = 1000 };
+enum { STARTUP_SECONDS = 60 }; /* how long a pod that shows no error counts as starting */
 
 struct stateful_sets {
     struct informer *sets, *pods, *claims;
@@ -127,23 +130,47 @@ static bool revision_works(const struct look *x, const char *revision)
     return false;
 }
 
-/* Does a pod hold up the others with a template that was given up, and without a prospect? A
- * container cannot start; or no pod is ready with that template, and this one never was or the
- * template is neither the one before nor the one wanted. A pod that merely lost its readiness is
- * waited for, and so is one of the last good template while the new one does not work either. */
-static bool hopeless(const struct look *x, const struct member *m)
+static int64_t startup_seconds_left(const cJSON *pod)
 {
-    if (!x->ordered || !x->rolling || m->ready || has_revision(m, revision_for(x, m->ordinal)) ||
-        (has_revision(m, x->current) && update_is_failing(x)))
+    int64_t since = json_time(condition_of(pod, "Ready"), "lastTransitionTime", meta_created(pod));
+    return since + STARTUP_SECONDS - time_now_seconds();
+}
+
+/* Would the rolling update replace this pod if it were ready? */
+static bool blocks_its_update(const struct look *x, const struct member *m)
+{
+    return x->ordered && x->rolling && m->pod && !m->ready && !m->ending &&
+           revision_for(x, m->ordinal) == x->update && !has_revision(m, x->update);
+}
+
+static bool has_successor(const struct look *x, const struct member *m)
+{
+    return m + 1 < x->replicas + x->replica_count && m[1].pod;
+}
+
+/* The revision of an abandoned rollout needs less evidence than the current one, which may have
+ * worked before: a higher pod exists only if this one was ready once. */
+static bool is_blocked_by_bad_revision(const struct look *x, const struct member *m)
+{
+    if (!blocks_its_update(x, m) || !revisions_find(&x->revisions, m->revision))
         return false;
-    bool is_superseded = !has_revision(m, x->current) && !has_revision(m, x->update);
-    return has_stuck_container(m->pod) ||
-           ((was_never_ready(m->pod) || is_superseded) && !revision_works(x, m->revision));
+    bool is_stuck = has_stuck_container(m->pod), is_overdue = startup_seconds_left(m->pod) <= 0;
+    if (!has_revision(m, x->current))
+        return is_stuck || (is_overdue && !revision_works(x, m->revision));
+    return !revision_works(x, m->revision) && !update_is_failing(x) &&
+           (is_stuck || (is_overdue && was_never_ready(m->pod) && !has_successor(x, m)));
 }
 
 /* --- what is to be done with one pod --- */
 
-enum action { ACTION_NONE, ACTION_CREATE, ACTION_SETTLE, ACTION_DELETE, ACTION_DELETE_UNCHANGED };
+enum action {
+    ACTION_NONE,
+    ACTION_CREATE,
+    ACTION_SETTLE,
+    ACTION_DELETE,
+    ACTION_DELETE_UNCHANGED,
+    ACTION_RECOVER
+};
 typedef enum action due_fn(const struct look *x, const struct member *m);
 
 static enum action due_for_replica(const struct look *x, const struct member *m)
@@ -154,8 +181,8 @@ static enum action due_for_replica(const struct look *x, const struct member *m)
                    : ACTION_CREATE;
     if (!m->ending && m->terminal)
         return ACTION_DELETE; /* its successor of the same name comes when it is gone */
-    if (!m->ending && hopeless(x, m))
-        return ACTION_DELETE_UNCHANGED;
+    if (is_blocked_by_bad_revision(x, m))
+        return ACTION_RECOVER;
     bool settled = m->settled || stateful_pod_settled(&x->control, m->pod, m->ordinal);
     return settled ? ACTION_NONE : ACTION_SETTLE;
 }
@@ -177,8 +204,14 @@ static bool apply_pod_action(struct look *x, struct member *m, enum action actio
         return stateful_settle_pod(&x->control, m->pod, m->ordinal, err);
     case ACTION_DELETE:
     case ACTION_DELETE_UNCHANGED:
-        m->ending =
-            stateful_delete_pod(&x->control, m->pod, action == ACTION_DELETE_UNCHANGED, err);
+    case ACTION_RECOVER:
+        m->ending = stateful_delete_pod(&x->control, m->pod, action != ACTION_DELETE, err);
+        if (m->ending && action == ACTION_RECOVER)
+            recorder_event(
+                x->control.recorder, x->set, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                "Replacing Pod %s, which does not become ready with the old revision %s. "
+                "Kubernetes would wait until it is ready or you delete it.",
+                meta_name(m->pod), m->revision);
         return m->ending;
     case ACTION_NONE:
         break;
@@ -455,6 +488,11 @@ static bool sync_pods_and_status(struct controller *c, struct look *x,
     take_steps(x, &s->history, selector, &e);
     if (next)
         workqueue_add_after(c->queue, x->control.set->key, next * 1000);
+    if (x->update && x->first_unavailable && blocks_its_update(x, x->first_unavailable)) {
+        int64_t left = startup_seconds_left(x->first_unavailable->pod);
+        if (left >= 0)
+            workqueue_add_after(c->queue, x->control.set->key, (left + 1) * 1000);
+    }
     bool written = write_counted_status(c->client, "apps/v1", "statefulsets", x->control.set,
                                         new_status(x), s->written_sets, e ? NULL : &e);
     if (written && !e && x->update)

@@ -360,18 +360,34 @@ START_TEST(a_broken_rollout_takes_no_pod_of_the_good_template)
 }
 END_TEST
 
-START_TEST(a_pod_that_began_to_crash_does_not_hold_up_the_next_template)
+START_TEST(a_revision_is_bad_once_all_its_pods_crash)
 {
     struct cluster *c = begin_sets(NAME);
     cluster_add(c, SETS, STATEFULSET(2, "a:1", ROLLING));
     reaches(c, settled(c, "2"));
-    fake_change(c->api, PODS, "x", "web-0",
-                "{\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"False\","
-                "\"lastTransitionTime\":\"2100-01-01T00:00:00Z\"}],\"containerStatuses\":[{"
-                "\"state\":{\"waiting\":{\"reason\":\"CrashLoopBackOff\"}}}]}}");
+    fake_change(c->api, PODS, "x", "web-0", CRASHING);
     fake_eventually(status_is(c, "readyReplicas", "1"));
     change(c, IMAGE("a:2"));
+    fake_eventually(status_is(c, "observedGeneration", "2"));
+    ck_assert_int_eq(ending(c), 0);
+    fake_change(c->api, PODS, "x", "web-1", CRASHING);
     fake_eventually(ending(c) == 1);
+    fake_eventually(has_event(c, "DiffersFromKubernetes", "Replacing Pod web-0"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(a_pod_that_never_starts_is_replaced_after_a_minute)
+{
+    struct cluster *c = begin_sets(NAME);
+    cluster_add(c, SETS, STATEFULSET(1, "a:1", ROLLING));
+    fake_eventually(has_pod(c, "web-0"));
+    char created[TIME_TEXT_MAX];
+    cleanup_free char *patch = mem_printf("{\"metadata\":{\"creationTimestamp\":\"%s\"}}",
+                                          time_format(time_now_seconds() - 58, created));
+    fake_change(c->api, PODS, "x", "web-0", patch);
+    change(c, IMAGE("a:2"));
+    fake_eventually(has_event(c, "DiffersFromKubernetes", "Replacing Pod web-0"));
     cluster_free(c);
 }
 END_TEST
@@ -653,7 +669,8 @@ int main(void)
     ADD(s, a_good_template_mends_a_broken_rollout);
     ADD(s, a_pod_that_is_down_only_in_the_cache_waits_for_its_turn);
     ADD(s, a_broken_rollout_takes_no_pod_of_the_good_template);
-    ADD(s, a_pod_that_began_to_crash_does_not_hold_up_the_next_template);
+    ADD(s, a_revision_is_bad_once_all_its_pods_crash);
+    ADD(s, a_pod_that_never_starts_is_replaced_after_a_minute);
     ADD(s, claims_are_saved_while_a_lower_pod_is_down);
     ADD(s, a_claim_goes_with_its_pod_though_the_cache_lacked_it);
     ADD(s, pods_must_be_ready_for_long_enough);
