@@ -4,6 +4,7 @@
  * rest. */
 #include "controller-manager/workloads/statefulset/control.h"
 #include <string.h>
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "controller-manager/workloads/history.h"
@@ -125,20 +126,43 @@ bool stateful_own_claims(const struct stateful_control *c, const cJSON *pod, int
     const cJSON *t;
     cJSON_ArrayForEach (t, json_path(c->set->json, "spec.volumeClaimTemplates")) {
         cleanup_object struct kube_object *claim = claim_of(c, t, ordinal);
+        if (!claim)
+            continue;
         bool conflicting;
         cJSON *owners =
-            claim ? stateful_claim_owners(c->set->json, pod, ordinal, claim->json, &conflicting)
-                  : NULL;
-        if (!owners)
-            continue;
+            stateful_claim_owners(c->set->json, pod, ordinal, claim->json, &conflicting);
         if (conflicting)
             recorder_event(
                 c->recorder, c->set->json, "Warning", "ConflictingController",
                 "PersistentVolumeClaim %s has a conflicting OwnerReference that acts as a managing controller, the "
                 "retention policy is ignored for this claim",
                 claim->name);
+        if (owners && !own_claim(c, claim, owners, err))
+            return false;
+    }
+    return true;
+}
+
+bool stateful_save_claims(const struct stateful_control *c, const cJSON *pod, int64_t ordinal,
+                          struct error **err)
+{
+    const cJSON *t;
+    cJSON_ArrayForEach (t, json_path(c->set->json, "spec.volumeClaimTemplates")) {
+        cleanup_object struct kube_object *claim = claim_of(c, t, ordinal);
+        if (!claim || !stateful_claim_endangered(c->set->json, pod, claim->json))
+            continue;
+        bool conflicting;
+        cJSON *owners =
+            stateful_claim_owners(c->set->json, pod, ordinal, claim->json, &conflicting);
+        if (!owners)
+            continue;
         if (!own_claim(c, claim, owners, err))
             return false;
+        recorder_event(
+            c->recorder, c->set->json, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+            "Claim %s is retained from now on. Kubernetes would delete it with its former "
+            "owner until Pod %s and all lower pods are available.",
+            claim->name, meta_name(pod));
     }
     return true;
 }
@@ -180,7 +204,8 @@ bool stateful_create_pod(const struct stateful_control *c, int64_t ordinal, cons
         return true;
     if (created || !taken)
         record_pod_event(c, "create", "Create", meta_name(pod), e);
-    return write_settled(created != NULL, &e, NULL, err);
+    return write_settled(created != NULL, &e, NULL, err) &&
+           stateful_own_claims(c, created, ordinal, err);
 }
 
 /* e: why it failed, or NULL. */
@@ -209,7 +234,7 @@ bool stateful_delete_pod(const struct stateful_control *c, const cJSON *pod, boo
 
 static bool waits_for_claims(const cJSON *pod)
 {
-    return strcmp(pod_phase(pod), "Pending") == 0 && !meta_deleting(pod);
+    return strcmp(pod_phase(pod), "Pending") == 0;
 }
 
 bool stateful_pod_settled(const struct stateful_control *c, const cJSON *pod, int64_t ordinal)
@@ -232,13 +257,18 @@ bool stateful_pod_settled(const struct stateful_control *c, const cJSON *pod, in
 }
 
 bool stateful_settle_pod(const struct stateful_control *c, const cJSON *pod, int64_t ordinal,
-                         struct error **err)
+                         bool may_update, struct error **err)
 {
-    bool conforms = stateful_pod_conforms(c->set->json, pod, ordinal);
-    if ((!conforms || waits_for_claims(pod)) && !create_missing_claims(c, ordinal, err))
+    bool is_pending = waits_for_claims(pod);
+    if (!is_pending && !may_update)
+        return true;
+    bool conforms = !may_update || stateful_pod_conforms(c->set->json, pod, ordinal);
+    if ((!conforms || is_pending) && !create_missing_claims(c, ordinal, err))
         return false;
     if (!stateful_own_claims(c, pod, ordinal, err))
         return false;
+    if (conforms && !is_pending)
+        record_pod_event(c, "update", "Update", meta_name(pod), NULL);
     if (conforms)
         return true;
     /* The cache holds only part of a pod. */

@@ -24,8 +24,13 @@ bool stateful_delete_pod(const struct stateful_control *c, const cJSON *pod, boo
 /* Has a pod all that it needs by its ordinal: labels, volumes, owners of its claims and, while it
  * waits for them, claims? */
 bool stateful_pod_settled(const struct stateful_control *c, const cJSON *pod, int64_t ordinal);
+/* A Pending pod gets its claims and their owners. The rest is done only with may_update. */
 bool stateful_settle_pod(const struct stateful_control *c, const cJSON *pod, int64_t ordinal,
-                         struct error **err);
+                         bool may_update, struct error **err);
+/* Removes the owners through which a wanted pod's claims would be deleted against the policy. It is
+ * for a pod whose turn has not come, and reports that Kubernetes would wait. */
+bool stateful_save_claims(const struct stateful_control *c, const cJSON *pod, int64_t ordinal,
+                          struct error **err);
 /* Gives the claims of a pod the owners that the set's retention policy calls for. */
 bool stateful_own_claims(const struct stateful_control *c, const cJSON *pod, int64_t ordinal,
                          struct error **err);

@@ -249,6 +249,17 @@ cJSON *stateful_claim_owners(const cJSON *set, const cJSON *pod, int64_t ordinal
     return json_dup(references);
 }
 
+bool stateful_claim_endangered(const cJSON *set, const cJSON *pod, const cJSON *claim)
+{
+    const cJSON *ref;
+    cJSON_ArrayForEach (ref, json_path(claim, "metadata.ownerReferences"))
+        if (refers_to(ref, "v1", "Pod", meta_name(pod)) ||
+            (refers_to(ref, "apps/v1", "StatefulSet", meta_name(set)) &&
+             !deletes(set, "whenDeleted")))
+            return true;
+    return false;
+}
+
 bool stateful_claim_stale(const cJSON *set, const cJSON *claim, int64_t ordinal)
 {
     const cJSON *ref;

@@ -37,5 +37,7 @@ cJSON *stateful_claim_new(const cJSON *set, const cJSON *claim_template, int64_t
  * may be NULL. */
 cJSON *stateful_claim_owners(const cJSON *set, const cJSON *pod, int64_t ordinal,
                              const cJSON *claim, bool *conflicting);
+/* Would the claim of a wanted pod be deleted with an owner that the policy does not call for? */
+bool stateful_claim_endangered(const cJSON *set, const cJSON *pod, const cJSON *claim);
 /* Does the claim belong to a former pod of this name, and go with it? */
 bool stateful_claim_stale(const cJSON *set, const cJSON *claim, int64_t ordinal);

@@ -201,7 +201,8 @@ static bool apply_pod_action(struct look *x, struct member *m, enum action actio
         return stateful_create_pod(&x->control, m->ordinal, revision_of_new_pod(x, m->ordinal),
                                    err);
     case ACTION_SETTLE:
-        return stateful_settle_pod(&x->control, m->pod, m->ordinal, err);
+        return stateful_settle_pod(&x->control, m->pod, m->ordinal,
+                                   !m->terminal && (!x->ordered || available(m)), err);
     case ACTION_DELETE:
     case ACTION_DELETE_UNCHANGED:
     case ACTION_RECOVER:
@@ -262,14 +263,26 @@ static bool go_through(struct look *x, struct member *members, size_t count, due
     return true;
 }
 
-/* Of all at once, also where pods go in order: a pod that is wanted again must not own its claims
- * while it waits for its turn. */
-static bool own_claims(struct look *x, const struct member *members, size_t count,
-                       struct error **err)
+/* Covers the pods that go_through() will not settle in this sync. */
+static bool save_waiting_claims(struct look *x, struct error **err)
 {
-    for (size_t i = 0; i < count; i++)
-        if (members[i].pod && !members[i].settled &&
-            !stateful_own_claims(&x->control, members[i].pod, members[i].ordinal, err))
+    bool is_held_up = false;
+    for (const struct member *m = x->replicas; m < x->replicas + x->replica_count; m++) {
+        bool blocks = x->ordered && !available(m);
+        bool waits =
+            is_held_up || m->terminal || (blocks && strcmp(pod_phase(m->pod), "Pending") != 0);
+        if (m->pod && !m->settled && waits &&
+            !stateful_save_claims(&x->control, m->pod, m->ordinal, err))
+            return false;
+        is_held_up |= blocks;
+    }
+    return true;
+}
+
+static bool own_condemned_claims(struct look *x, struct error **err)
+{
+    for (const struct member *m = x->condemned; m < x->condemned + x->condemned_count; m++)
+        if (!m->settled && !stateful_own_claims(&x->control, m->pod, m->ordinal, err))
             return false;
     return true;
 }
@@ -465,10 +478,10 @@ static bool take_steps(struct look *x, const struct history *history,
     x->current = revisions_find(&x->revisions, json_str_or(x->set, "status.currentRevision", ""));
     if (!x->current)
         x->current = x->update;
-    return own_claims(x, x->replicas, x->replica_count, err) &&
+    return save_waiting_claims(x, err) &&
            expectations_met(x->control.written_claims, x->control.set->key, x->control.claims) &&
            go_through(x, x->replicas, x->replica_count, due_for_replica, err) &&
-           own_claims(x, x->condemned, x->condemned_count, err) &&
+           own_condemned_claims(x, err) &&
            go_through(x, x->condemned, x->condemned_count, due_for_condemned, err) &&
            (!x->rolling || roll_to_update_revision(x, err));
 }
