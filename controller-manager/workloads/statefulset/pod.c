@@ -84,7 +84,7 @@ bool stateful_pod_conforms(const cJSON *set, const cJSON *pod, int64_t ordinal)
     return true;
 }
 
-/* A claim's volume takes the place of a volume of the same name in the template. */
+/* The claims' volumes come first, and replace volumes of the same name in the template. */
 static void use_claims(const cJSON *set, cJSON *pod, int64_t ordinal)
 {
     const cJSON *t;
@@ -97,9 +97,8 @@ static void use_claims(const cJSON *set, cJSON *pod, int64_t ordinal)
         json_map_set_str(volume, "name", meta_name(t));
         json_set_str(volume, "persistentVolumeClaim.claimName", claim);
         if (have)
-            cJSON_ReplaceItemViaPointer(volumes, have, volume);
-        else
-            json_array_insert(volumes, at++, volume);
+            cJSON_Delete(cJSON_DetachItemViaPointer(volumes, have));
+        json_array_insert(volumes, at++, volume);
     }
 }
 
@@ -109,7 +108,8 @@ void stateful_pod_conform(const cJSON *set, cJSON *pod, int64_t ordinal)
     cleanup_free char *index = mem_printf("%lld", (long long)ordinal);
     json_map_set_str(labels, POD_NAME_LABEL, meta_name(pod));
     json_map_set_str(labels, POD_INDEX_LABEL, index);
-    use_claims(set, pod, ordinal);
+    if (!stateful_pod_conforms(set, pod, ordinal))
+        use_claims(set, pod, ordinal);
 }
 
 cJSON *stateful_pod_new(const cJSON *set, const cJSON *template, const char *revision,
