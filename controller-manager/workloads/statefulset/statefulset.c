@@ -228,7 +228,6 @@ struct all_at_once {
         struct member *member;
         enum action action;
     } * due;
-    int count;
 };
 
 static bool act_on_one(void *ctx, int i, struct error **err)
@@ -237,18 +236,23 @@ static bool act_on_one(void *ctx, int i, struct error **err)
     return apply_pod_action(a->x, a->due[i].member, a->due[i].action, err);
 }
 
+/* In batches of 1, 2, 4 and so on, until one fails. As in Kubernetes, pods that need nothing count
+ * too, so a pod that always fails does not hold up the others of its batch. */
 static bool act_on_all(struct look *x, struct member *members, size_t count, due_fn *due,
                        struct error **err)
 {
-    struct all_at_once a = {.x = x, .due = mem_alloc((count + 1) * sizeof(*a.due))};
-    for (size_t i = 0; i < count; i++) {
-        enum action action = due(x, &members[i]);
-        if (action != ACTION_NONE)
-            a.due[a.count++] = (struct due){&members[i], action};
+    cleanup_free struct due *batch = mem_alloc((count + 1) * sizeof(*batch));
+    for (size_t i = 0, end = 1; i < count; end = 2 * end + 1) {
+        int size = 0;
+        for (; i < count && i < end; i++) {
+            enum action action = due(x, &members[i]);
+            if (action != ACTION_NONE)
+                batch[size++] = (struct due){&members[i], action};
+        }
+        if (size && run_parallel(size, act_on_one, &(struct all_at_once){x, batch}, err) < size)
+            return false;
     }
-    bool done = run_slow_start(a.count, act_on_one, &a, err) == a.count;
-    free(a.due);
-    return done;
+    return true;
 }
 
 /* True when the next kind of step may be taken; false when that has to wait, or with an error. */
