@@ -402,9 +402,13 @@ static cJSON *new_status(const struct look *x)
     json_set_int(status, "collisionCount",
                  x->update ? x->revisions.collision_count
                            : json_int(x->set, "status.collisionCount", 0));
-    if (conditions)
-        json_set(status, "conditions", json_dup(conditions));
     json_set_int(status, "availableReplicas", n.available);
+    /* As in Kubernetes, conditions that others have written last until the status changes. */
+    if (conditions) {
+        json_set(status, "conditions", json_dup(conditions));
+        if (!json_equal(status, json_get(x->set, "status")))
+            json_remove(status, "conditions");
+    }
     return status;
 }
 
@@ -474,14 +478,17 @@ static bool in_use(void *ctx, const cJSON *revision)
 static bool take_steps(struct look *x, const struct history *history,
                        const struct label_selector *selector, struct error **err)
 {
-    if (meta_deleting(x->set))
-        return true;
+    if (meta_deleting(x->set) &&
+        (meta_has_finalizer(x->set, "foregroundDeletion") || meta_has_finalizer(x->set, "orphan")))
+        return true; /* the garbage collector is taking its revisions */
     if (!history_sync(history, x->control.set, selector, &x->revisions, err))
         return false;
     x->update = x->revisions.newest;
     x->current = revisions_find(&x->revisions, json_str_or(x->set, "status.currentRevision", ""));
     if (!x->current)
         x->current = x->update;
+    if (meta_deleting(x->set))
+        return true;
     return save_waiting_claims(x, err) &&
            expectations_met(x->control.written_claims, x->control.set->key, x->control.claims) &&
            go_through(x, x->replicas, x->replica_count, due_for_replica, err) &&
@@ -512,9 +519,10 @@ static bool sync_pods_and_status(struct controller *c, struct look *x,
     }
     bool written = write_counted_status(c->client, "apps/v1", "statefulsets", x->control.set,
                                         new_status(x), s->written_sets, e ? NULL : &e);
-    if (written && !e && x->update)
+    if (written && x->update)
         history_truncate(&s->history, &x->revisions,
-                         json_int(x->set, "spec.revisionHistoryLimit", 10), false, in_use, x, &e);
+                         json_int(x->set, "spec.revisionHistoryLimit", 10), false, in_use, x,
+                         e ? NULL : &e);
     return write_settled(!e, &e, NULL, err);
 }
 
