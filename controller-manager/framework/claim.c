@@ -116,7 +116,7 @@ struct group_visit {
 
 static bool may_change_owner(const struct claim *c, const cJSON *child)
 {
-    return !meta_deleting(c->owner) && !meta_deleting(child) && (!c->eligible || c->eligible(child));
+    return !meta_deleting(c->owner) && (!c->eligible || c->eligible(child));
 }
 
 static bool visit_own(void *ctx, const cJSON *sample, size_t count)
@@ -135,7 +135,8 @@ static bool visit_orphans(void *ctx, const cJSON *sample, size_t count)
 {
     struct group_visit *v = ctx;
     (void)count;
-    bool adoptable = label_selector_matches(v->claim->selector, meta_labels(sample)) && may_change_owner(v->claim, sample);
+    bool adoptable = label_selector_matches(v->claim->selector, meta_labels(sample)) && !meta_deleting(sample) &&
+                     may_change_owner(v->claim, sample);
     v->must_write |= adoptable;
     return adoptable;
 }
