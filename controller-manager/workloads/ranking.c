@@ -45,6 +45,27 @@ static int64_t restarts(const cJSON *pod)
     return most;
 }
 
+static bool is_sidecar(const cJSON *pod, const char *name)
+{
+    const cJSON *container;
+    cJSON_ArrayForEach (container, json_path(pod, "spec.initContainers"))
+        if (!strcmp(json_str_or(container, "name", ""), name))
+            return !strcmp(json_str_or(container, "restartPolicy", ""), "Always");
+    return false;
+}
+
+static int64_t sidecar_restarts(const cJSON *pod)
+{
+    int64_t most = 0;
+    const cJSON *s;
+    cJSON_ArrayForEach (s, json_path(pod, "status.initContainerStatuses")) {
+        int64_t n = json_int(s, "restartCount", 0);
+        if (n > most && is_sidecar(pod, json_str_or(s, "name", "")))
+            most = n;
+    }
+    return most;
+}
+
 static int logarithm_of_age(int64_t since, int64_t now)
 {
     return now <= since ? -1 : (int)log2((double)(now - since) * 1e9);
@@ -56,7 +77,7 @@ struct rank {
     const char *uid;
     bool assigned, ready;
     int phase;
-    int64_t cost, ready_since, restarts, created;
+    int64_t cost, ready_since, restarts, sidecar_restarts, created;
     int ready_age, age; /* logarithms */
 };
 
@@ -70,6 +91,7 @@ static struct rank rank_of(struct ranked_pod pod, int64_t now)
                      .cost = deletion_cost(pod.pod),
                      .ready_since = ready_since(pod.pod),
                      .restarts = restarts(pod.pod),
+                     .sidecar_restarts = sidecar_restarts(pod.pod),
                      .created = meta_created(pod.pod)};
     /* Unknown counts as just now. */
     r.ready_age = r.ready_since ? logarithm_of_age(r.ready_since, now) : -2;
@@ -96,6 +118,8 @@ static int compare(const void *pa, const void *pb)
         by_age = a->ready_age - b->ready_age;
     else if (a->restarts != b->restarts)
         return a->restarts > b->restarts ? -1 : 1;
+    else if (a->sidecar_restarts != b->sidecar_restarts)
+        return a->sidecar_restarts > b->sidecar_restarts ? -1 : 1;
     return by_age ? by_age : strcmp(a->uid, b->uid);
 }
 

@@ -102,10 +102,9 @@ static bool delete_one(void *ctx, int i, struct error **err)
 }
 
 /* Active pods of all sets with the same owner (a Deployment's other ReplicaSets): they double up on
- * nodes, too. */
+ * nodes, too. As in Kubernetes, a set without an owner has none, not even its own. */
 static void count_related(struct replicas *r, const struct kube_object *set,
-                          const struct kube_object_list *own, struct ranked_pod *ranked,
-                          size_t count)
+                          struct ranked_pod *ranked, size_t count)
 {
     cleanup_objects struct kube_object_list related = {0};
     const char *owner = controller_uid(set->json);
@@ -118,11 +117,10 @@ static void count_related(struct replicas *r, const struct kube_object *set,
         for (size_t p = 0; p < pods.count; p++)
             object_list_add(&related, pods.items[p]);
     }
-    const struct kube_object_list *all = related.count ? &related : own;
     cleanup_strmap struct strmap on_node = {0};
-    for (size_t n = 0; n < all->count; n++)
-        if (pod_active(all->items[n]->json))
-            strmap_count(&on_node, json_str_or(all->items[n]->json, "spec.nodeName", ""), 1);
+    for (size_t n = 0; n < related.count; n++)
+        if (pod_active(related.items[n]->json))
+            strmap_count(&on_node, json_str_or(related.items[n]->json, "spec.nodeName", ""), 1);
     for (size_t i = 0; i < count; i++)
         ranked[i].related_on_node = (int)strmap_number(&on_node, json_str_or(ranked[i].pod, "spec.nodeName", ""), 0);
 }
@@ -137,7 +135,7 @@ static void choose_victims(struct replicas *r, const struct kube_object *set,
     for (size_t i = 0; i < active->count; i++)
         ranked[i] = (struct ranked_pod){.pod = active->items[i]->json, .object = active->items[i]};
     if (surplus < active->count) {
-        count_related(r, set, active, ranked, active->count);
+        count_related(r, set, ranked, active->count);
         rank_pods_for_deletion(ranked, active->count, time_now_seconds());
     }
     struct kube_object_list later = {0};
