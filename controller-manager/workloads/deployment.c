@@ -14,6 +14,8 @@
 #include "controller-manager/workloads/rollout.h"
 #include "controller-manager/framework/pod_index.h"
 
+enum { LONGEST_NAME = 253 };
+
 struct deployments {
     struct informer *deployments, *sets, *pods;
     struct recorder *recorder;
@@ -194,7 +196,7 @@ static cJSON *build_new_set(struct sync *x, int64_t revision)
     cJSON *set = cJSON_CreateObject();
     json_map_set_str(set, "apiVersion", "apps/v1");
     json_map_set_str(set, "kind", "ReplicaSet");
-    cleanup_free char *name = mem_printf("%s-%s", meta_name(x->d), hash);
+    cleanup_free char *name = mem_printf("%.*s-%s", LONGEST_NAME - 1 - (int)strlen(hash), meta_name(x->d), hash);
     json_set_str(set, "metadata.name", name);
     json_set_str(set, "metadata.namespace", meta_ns(x->d));
     cJSON_AddItemToArray(json_ensure_array(set, "metadata.ownerReferences"),
