@@ -465,7 +465,8 @@ static bool sync_without_rollout(struct sync *x, struct error **err)
 {
     if (!sync_revision(x, false, err) || !scale_deployment(x, err))
         return false;
-    if (json_bool(x->d, "spec.paused", false) && !clean_up(x, err))
+    int64_t revision;
+    if (json_bool(x->d, "spec.paused", false) && !wanted_rollback(x->d, &revision) && !clean_up(x, err))
         return false;
     return sync_plain_status(x, err);
 }
@@ -567,6 +568,31 @@ static bool recreate(struct sync *x, struct error **err)
     return sync_rollout_status(x, err);
 }
 
+/* Serves the annotation that stands for the field rollbackTo of the beta APIs, and removes it. */
+static bool roll_back(struct sync *x, int64_t revision, struct error **err)
+{
+    if (!sync_revision(x, true, err))
+        return false;
+    const cJSON *set = find_rollback_set(x->sets, x->count, revision);
+    bool differs = set && !pod_template_equal(json_path(set, "spec.template"), json_path(x->d, "spec.template"));
+    if (differs)
+        restore_from_set(x->d, set);
+    map_remove(json_path(x->d, "metadata.annotations"), ROLLBACK_ANNOTATION);
+    cleanup_json cJSON *answer = update_object(x->c->client, "apps/v1", "deployments", x->d, err);
+    if (!answer)
+        return false;
+    if (differs)
+        recorder_event(x->s->recorder, x->d, "Normal", "DeploymentRollback", "Rolled back deployment \"%s\" to revision %lld",
+                       meta_name(x->d), (long long)set_revision(set));
+    else if (set)
+        recorder_event(x->s->recorder, x->d, "Warning", "DeploymentRollbackTemplateUnchanged",
+                       "The rollback revision contains the same template as current deployment \"%s\"", meta_name(x->d));
+    else
+        recorder_event(x->s->recorder, x->d, "Warning", "DeploymentRollbackRevisionNotFound", "Unable to find %s.",
+                       revision ? "the revision to rollback to" : "last revision");
+    return true;
+}
+
 /* --- one look --- */
 
 /* While paused, time does not count towards the progress deadline. */
@@ -644,7 +670,11 @@ static bool sync_deployment(struct controller *c, const char *key, struct error 
         return sync_revision(&x, false, err) && sync_plain_status(&x, err);
     if (!sync_paused_condition(&x, err))
         return false;
-    if (json_bool(x.d, "spec.paused", false) || scaling_wanted(&x))
+    bool paused = json_bool(x.d, "spec.paused", false);
+    int64_t revision;
+    if (!paused && wanted_rollback(x.d, &revision))
+        return roll_back(&x, revision, err);
+    if (paused || scaling_wanted(&x))
         return sync_without_rollout(&x, err);
     return rolling_update(x.d) ? roll(&x, err) : recreate(&x, err);
 }

@@ -268,7 +268,7 @@ static bool copied_to_sets(const char *annotation)
                                             REVISION_HISTORY_ANNOTATION,
                                             DESIRED_REPLICAS_ANNOTATION,
                                             MAX_REPLICAS_ANNOTATION,
-                                            "deprecated.deployment.rollback.to"};
+                                            ROLLBACK_ANNOTATION};
     for (size_t i = 0; i < ARRAY_LEN(kept_back); i++)
         if (strcmp(annotation, kept_back[i]) == 0)
             return false;
@@ -321,6 +321,40 @@ bool set_new_set_annotations(const cJSON *deployment, cJSON *set, int64_t revisi
                                             spec_replicas(deployment) + max_surge(deployment)))
         changed = true;
     return changed;
+}
+
+bool wanted_rollback(const cJSON *deployment, int64_t *revision)
+{
+    const char *text = meta_annotation(deployment, ROLLBACK_ANNOTATION);
+    char *end = NULL;
+    *revision = text ? strtoll(text, &end, 10) : 0;
+    return text && *text && !*end;
+}
+
+const cJSON *find_rollback_set(cJSON **sets, size_t count, int64_t revision)
+{
+    sort_sets(sets, count, SMALLEST_REVISION_FIRST);
+    if (!revision && count > 1)
+        revision = set_revision(sets[count - 2]);
+    for (size_t i = 0; revision && i < count; i++)
+        if (set_revision(sets[i]) == revision)
+            return sets[i];
+    return NULL;
+}
+
+void restore_from_set(cJSON *deployment, const cJSON *set)
+{
+    json_set(deployment, "spec.template", json_dup(json_path(set, "spec.template")));
+    map_remove(json_path(deployment, "spec.template.metadata.labels"), "pod-template-hash");
+    cJSON *annotations = cJSON_CreateObject();
+    const cJSON *a;
+    cJSON_ArrayForEach (a, json_path(deployment, "metadata.annotations"))
+        if (!copied_to_sets(a->string))
+            json_map_set(annotations, a->string, json_dup(a));
+    cJSON_ArrayForEach (a, json_path(set, "metadata.annotations"))
+        if (copied_to_sets(a->string))
+            json_map_set(annotations, a->string, json_dup(a));
+    json_set(deployment, "metadata.annotations", annotations);
 }
 
 /* --- progress --- */

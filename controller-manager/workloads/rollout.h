@@ -11,6 +11,7 @@
 #define REVISION_HISTORY_ANNOTATION "deployment.kubernetes.io/revision-history"
 #define DESIRED_REPLICAS_ANNOTATION "deployment.kubernetes.io/desired-replicas"
 #define MAX_REPLICAS_ANNOTATION     "deployment.kubernetes.io/max-replicas"
+#define ROLLBACK_ANNOTATION         "deprecated.deployment.rollback.to"
 
 /* --- counts --- */
 int64_t spec_replicas(const cJSON *o); /* 1 when absent; 0 for NULL */
@@ -55,6 +56,13 @@ int64_t desired_replicas_annotation(const cJSON *set);
 /* Copies the deployment's annotations, sets the revision and, when the revision moves on, its
  * history. True if anything changed. */
 bool set_new_set_annotations(const cJSON *deployment, cJSON *set, int64_t revision, bool exists);
+/* The revision that ROLLBACK_ANNOTATION asks for, where 0 is the previous one. False if there is no
+ * such request. */
+bool wanted_rollback(const cJSON *deployment, int64_t *revision);
+/* The set with that revision, or NULL. */
+const cJSON *find_rollback_set(cJSON **sets, size_t count, int64_t revision);
+/* Gives the deployment the set's template and the annotations that were copied to the set. */
+void restore_from_set(cJSON *deployment, const cJSON *set);
 
 /* --- progress --- */
 bool has_progress_deadline(const cJSON *deployment);
