@@ -176,8 +176,10 @@ static int compare_sets(const void *pa, const void *pb, void *ctx)
     int64_t ta = meta_created(a), tb = meta_created(b);
     if (ta != tb)
         return (ta < tb) != newer_first ? -1 : 1;
-    int by_name = strcmp(meta_name(a), meta_name(b));
-    return newer_first ? -by_name : by_name;
+    /* Times are whole seconds, and several rollouts fit into one. */
+    int64_t ra = set_revision(a), rb = set_revision(b);
+    int by_age = ra != rb ? (ra < rb ? -1 : 1) : strcmp(meta_name(a), meta_name(b));
+    return newer_first ? -by_age : by_age;
 }
 
 void sort_sets(cJSON **sets, size_t count, enum set_order order)
