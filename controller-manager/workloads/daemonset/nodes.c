@@ -166,9 +166,9 @@ static void thin_out_surge(const struct daemon_nodes *n, const cJSON *const *run
     for (size_t i = 0; i < count; i++) {
         const char *hash = json_map_str(meta_labels(running[i]), DAEMON_HASH_LABEL);
         const cJSON **kind = hash && strcmp(hash, n->hash) == 0 ? &young : &old;
-        bool better =
-            !*kind || (!pod_ready(*kind) &&
-                       pod_ready(running[i])); /* of two rollouts that were given up, say */
+        /* The oldest stays. Among those of the same second, a ready one does. */
+        bool better = !*kind || (meta_created(*kind) == meta_created(running[i]) &&
+                                 !pod_ready(*kind) && pod_ready(running[i]));
         if (*kind)
             daemon_changes_remove(out, better ? *kind : running[i]);
         if (better)
@@ -303,7 +303,7 @@ void daemon_nodes_roll(const struct daemon_nodes *n, struct daemon_changes *out)
     if (surge)
         roll_by_surge(n, surge, out);
     else
-        roll_by_unavailability(n, unavailable ? unavailable : 1, out);
+        roll_by_unavailability(n, unavailable || !n->desired ? unavailable : 1, out);
 }
 
 /* --- status --- */
