@@ -65,7 +65,7 @@ static int64_t scale_of(struct controller *c, const cJSON *pod, const cJSON *ref
         return -1;
     const struct api_resource *r = api_resource_of_kind(kinds, api_version, kind);
     if (!r) {
-        error_setf(err, "found no controllers for pod \"%s\"", meta_name(pod));
+        error_setf(err, "no matches for kind \"%s\" in version \"%s\"", kind, api_version);
         return -1;
     }
     cleanup_free char *path =
@@ -74,7 +74,7 @@ static int64_t scale_of(struct controller *c, const cJSON *pod, const cJSON *ref
     cleanup_json cJSON *scale = kube_get(c->client, path, &e);
     if (scale && !strcmp(meta_uid(scale), *uid))
         return json_int(scale, "spec.replicas", 0);
-    if (kube_error_is(e, "NotFound"))
+    if (kube_error_is(e, "NotFound") && !is_object_gone(e))
         error_setf(err, "%s%s%s does not implement the scale subresource", r->resource,
                    *r->group ? "." : "", r->group);
     else
