@@ -337,18 +337,24 @@ static bool sync_budget(struct controller *c, const char *key, struct error **er
 
 /* --- what feeds the queue --- */
 
-static void enqueue_budgets(struct controller *c, const cJSON *pod)
+static void enqueue_budgets(struct controller *c, const cJSON *pod, bool is_latest)
 {
     struct disruption *d = c->state;
+    size_t matching = 0;
     cleanup_objects struct kube_object_list budgets = {0};
     selector_candidates(d->budgets, pod, &budgets);
     for (size_t i = 0; i < budgets.count; i++) {
         struct label_selector *s =
             label_selector_from_json(json_path(budgets.items[i]->json, "spec.selector"), NULL);
-        if (s && label_selector_matches(s, meta_labels(pod)))
+        if (s && label_selector_matches(s, meta_labels(pod))) {
             workqueue_add(c->queue, budgets.items[i]->key);
+            matching++;
+        }
         label_selector_free(s);
     }
+    if (matching > 1 && is_latest)
+        recorder_event(d->recorder, pod, "Warning", "MultiplePodDisruptionBudgets",
+                       "Pod \"%s\"/\"%s\" matches multiple PodDisruptionBudgets.", meta_ns(pod), meta_name(pod));
 }
 
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -356,9 +362,9 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
 {
     (void)event;
     if (old)
-        enqueue_budgets(userdata, old->json);
+        enqueue_budgets(userdata, old->json, !new_object);
     if (new_object)
-        enqueue_budgets(userdata, new_object->json);
+        enqueue_budgets(userdata, new_object->json, true);
 }
 
 /* A Deployment that wants more or fewer pods changes what is expected. */
