@@ -414,12 +414,13 @@ const struct controller_type disruption_controller = {.name = "disruption-contro
 
 /* --- pods that were to be disrupted, and were not --- */
 
+/* A kubelet may take any time to stop a pod, so its condition is never stale. */
 static bool is_target(const cJSON *pod, int64_t *since)
 {
     const cJSON *c = condition_of(pod, "DisruptionTarget");
     *since = json_time(c, "lastTransitionTime", 0);
     return c && !strcmp(json_str_or(c, "status", ""), "True") && !meta_deleting(pod) &&
-           !pod_terminal(pod);
+           !pod_terminal(pod) && strcmp(json_str_or(c, "reason", ""), "TerminationByKubelet") != 0;
 }
 
 static bool reconcile_stale(struct controller *c, const char *key, struct error **err)
