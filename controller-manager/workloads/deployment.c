@@ -491,13 +491,20 @@ static bool remove_unhealthy(struct sync *x, cJSON **old, size_t count, int64_t 
     return true;
 }
 
+/* A set that was just scaled down still reports the pods that it is about to delete. */
+static int64_t staying_available(const cJSON *set)
+{
+    int64_t available = status_count(set, "availableReplicas");
+    return available < spec_replicas(set) ? available : spec_replicas(set);
+}
+
 static bool remove_old(struct sync *x, cJSON **old, size_t count, int64_t *removed,
                        struct error **err)
 {
     int64_t min_available = spec_replicas(x->d) - max_unavailable(x->d);
-    int64_t available =
-        sum_status(old, count, "availableReplicas") + status_count(x->new_set, "availableReplicas");
-    int64_t left = available - min_available;
+    int64_t left = staying_available(x->new_set) - min_available;
+    for (size_t i = 0; i < count; i++)
+        left += staying_available(old[i]);
     sort_sets(old, count, OLDEST_FIRST);
     for (size_t i = 0; i < count && left > 0; i++) {
         int64_t size = spec_replicas(old[i]), n = size < left ? size : left;
