@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 #include "controller-manager/framework/claim.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/framework/objects.h"
@@ -715,7 +716,18 @@ static void on_set(void *userdata, enum informer_event event, const struct kube_
     }
 }
 
-/* A Recreate rollout waits for the last old pod to be gone. */
+static bool has_pods(struct deployments *s, const char *deployment_uid)
+{
+    cleanup_objects struct kube_object_list sets = {0};
+    informer_by_index(s->sets, "controller", deployment_uid, &sets);
+    for (size_t i = 0; i < sets.count; i++)
+        if (informer_count_by_index(s->pods, "controller", sets.items[i]->uid))
+            return true;
+    return false;
+}
+
+/* A Recreate rollout waits for the last old pod to be gone. As in Kubernetes 1.34, a finished pod
+ * that is left holds it up until the next sync. Later, terminatingReplicas brings that sync. */
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
                    const struct kube_object *new_object)
 {
@@ -728,7 +740,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
     cleanup_object struct kube_object *set =
         informer_get_ns(s->sets, old->ns, json_str_or(ref, "name", ""));
     cleanup_object struct kube_object *d = set ? known_controller(s->deployments, "Deployment", set->json) : NULL;
-    if (d && !rolling_update(d->json))
+    if (d && !rolling_update(d->json) && (version_reached(35) || !has_pods(s, d->uid)))
         workqueue_add(c->queue, d->key);
 }
 
