@@ -232,7 +232,7 @@ static void roll_by_unavailability(const struct daemon_nodes *n, int64_t budget,
 {
     for (size_t i = 0; i < n->count; i++) {
         const struct daemon_node *node = &n->nodes[i];
-        if (!node->exists || (!node->should_run && !node->pod_count))
+        if (!node->should_run && !node->pod_count)
             continue;
         bool one = !node->crowded && !node->new_pod != !node->old_pod;
         bool down = !one || !available(n, node->new_pod ? node->new_pod : node->old_pod);
