@@ -279,6 +279,17 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
     enqueue_pod_owners(c->queue, s->sets, "DaemonSet", selector_of, old, new_object);
 }
 
+/* As in Kubernetes, a pod that has merely become misscheduled is counted by the next sync. */
+static bool concerns_set(struct daemon_sets *s, const struct kube_object *node,
+                         const struct kube_object *set)
+{
+    cleanup_json cJSON *spec = daemon_pod_spec(set->json);
+    struct daemon_fit fit = daemon_fit(spec, node->json);
+    if (!daemon_progress_has_pod(s->progress, set->uid, node->name))
+        return fit.should_run;
+    return !fit.may_stay || json_int(set->json, "status.numberMisscheduled", 0) > 0;
+}
+
 /* Nodes tell of themselves all the time: only what decides about pods counts. */
 static void on_node(void *userdata, enum informer_event event, const struct kube_object *old,
                     const struct kube_object *new_object)
@@ -293,7 +304,8 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
     cleanup_objects struct kube_object_list sets = {0};
     informer_list(s->sets, &sets);
     for (size_t i = 0; i < sets.count; i++)
-        workqueue_add(c->queue, sets.items[i]->key);
+        if (event != INFORMER_UPDATED || concerns_set(s, new_object, sets.items[i]))
+            workqueue_add(c->queue, sets.items[i]->key);
 }
 
 static void setup_daemonsets(struct controller *c)

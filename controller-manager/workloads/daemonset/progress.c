@@ -90,6 +90,12 @@ void daemon_progress_forget(struct daemon_progress *progress, const char *uid)
     pthread_mutex_unlock(&progress->lock);
 }
 
+bool daemon_progress_has_pod(struct daemon_progress *progress, const char *uid, const char *node)
+{
+    cleanup_free char *place = mem_printf("%s/%s", uid, node);
+    return informer_count_by_index(progress->pods, PLACE_INDEX, place) > 0;
+}
+
 void daemon_subset_clear(struct daemon_subset *subset)
 {
     kube_object_list_clear(&subset->nodes);

@@ -149,6 +149,8 @@ START_TEST(only_nodes_that_fit)
     /* A new NoSchedule taint lets it stay, NoExecute does not. */
     fake_change(c->api, "v1/nodes", "", "n1",
                 "{\"spec\":{\"taints\":[{\"key\":\"mine\",\"effect\":\"NoSchedule\"}]}}");
+    cluster_wait_seen(c, "nodes");
+    change(c, "{}");
     fake_eventually(status_is(c, "numberMisscheduled", "1") &&
                     status_is(c, "desiredNumberScheduled", "2"));
     ck_assert_int_eq(pods_of(c, "n1", NULL).all, 1);
