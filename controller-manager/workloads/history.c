@@ -17,6 +17,7 @@
 #define API_VERSION "apps/v1"
 #define RESOURCE    "controllerrevisions"
 
+enum { LONGEST_LABEL = 63 };
 enum { LONGEST_PREFIX = 223 }; /* of a revision's name, whose last part is a hash */
 
 /* --- what feeds the queue --- */
@@ -145,10 +146,37 @@ static int by_number(const void *pa, const void *pb)
     return ta != tb ? (ta < tb ? -1 : 1) : strcmp(meta_name(a), meta_name(b));
 }
 
+static bool is_orphan(const cJSON *revision)
+{
+    return !controller_ref(revision);
+}
+
+/* A DaemonSet's revision without a hash gets its name as one. */
+static bool add_missing_hashes(const struct history *h, const char *owner_key, struct revisions *r,
+                               struct error **err)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        if (json_map_str(meta_labels(r->items[i]), h->hash_label) ||
+            strlen(meta_name(r->items[i])) > LONGEST_LABEL)
+            continue;
+        json_map_set_str(json_ensure_object(r->items[i], "metadata.labels"), h->hash_label,
+                         meta_name(r->items[i]));
+        cJSON *answer =
+            update_object(h->controller->client, API_VERSION, RESOURCE, r->items[i], err);
+        if (!answer)
+            return false;
+        cJSON_Delete(r->items[i]);
+        r->items[i] = answer;
+        expectations_wrote(h->written, owner_key, meta_version(answer));
+    }
+    return true;
+}
+
 static bool claim_revisions(const struct history *h, const struct kube_object *owner,
                             const struct label_selector *selector, struct revisions *out,
                             struct error **err)
 {
+    bool of_daemons = strcmp(h->kind, "DaemonSet") == 0; /* a StatefulSet releases no revision */
     const struct claim claim = {.client = h->controller->client,
                                 .owner = owner->json,
                                 .owner_api_version = API_VERSION,
@@ -156,14 +184,15 @@ static bool claim_revisions(const struct history *h, const struct kube_object *o
                                 .owner_resource = h->resource,
                                 .child_api_version = API_VERSION,
                                 .child_resource = RESOURCE,
-                                .selector = selector};
+                                .selector = selector,
+                                .eligible = of_daemons ? NULL : is_orphan};
     cleanup_objects struct kube_object_list found = {0};
     if (!claim_children(&claim, h->revisions, &found, err))
         return false;
     for (size_t i = 0; i < found.count; i++)
         add_revision(out, json_dup(found.items[i]->json));
     array_sort(out->items, out->count, sizeof(*out->items), by_number);
-    return true;
+    return !of_daemons || add_missing_hashes(h, owner->key, out, err);
 }
 
 /* The revision gets the greatest number, and its place at the end. */
