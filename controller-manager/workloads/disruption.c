@@ -3,6 +3,7 @@
  * anew.) https://kubernetes.io/docs/concepts/workloads/pods/disruptions/ */
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -337,34 +338,56 @@ static bool sync_budget(struct controller *c, const char *key, struct error **er
 
 /* --- what feeds the queue --- */
 
-static void enqueue_budgets(struct controller *c, const cJSON *pod, bool is_latest)
+static void find_budgets(struct disruption *d, const struct kube_object *pod, struct kube_object_list *out)
 {
-    struct disruption *d = c->state;
-    size_t matching = 0;
     cleanup_objects struct kube_object_list budgets = {0};
-    selector_candidates(d->budgets, pod, &budgets);
+    selector_candidates(d->budgets, pod->json, &budgets);
     for (size_t i = 0; i < budgets.count; i++) {
         struct label_selector *s =
             label_selector_from_json(json_path(budgets.items[i]->json, "spec.selector"), NULL);
-        if (s && label_selector_matches(s, meta_labels(pod))) {
-            workqueue_add(c->queue, budgets.items[i]->key);
-            matching++;
-        }
+        if (s && label_selector_matches(s, meta_labels(pod->json)))
+            object_list_add(out, budgets.items[i]);
         label_selector_free(s);
     }
-    if (matching > 1 && is_latest)
-        recorder_event(d->recorder, pod, "Warning", "MultiplePodDisruptionBudgets",
-                       "Pod \"%s\"/\"%s\" matches multiple PodDisruptionBudgets.", meta_ns(pod), meta_name(pod));
+}
+
+/* A budget that still counted a pod which has left it would allow one eviction too many. */
+static void enqueue_former_budgets(struct controller *c, const struct kube_object *old,
+                                   const struct kube_object_list *present)
+{
+    struct disruption *d = c->state;
+    cleanup_objects struct kube_object_list former = {0};
+    find_budgets(d, old, &former);
+    for (size_t i = 0; i < former.count; i++) {
+        const struct kube_object *budget = former.items[i];
+        bool stays = false;
+        for (size_t k = 0; k < present->count; k++)
+            stays |= !strcmp(present->items[k]->uid, budget->uid);
+        if (stays)
+            continue;
+        workqueue_add(c->queue, budget->key);
+        recorder_event(d->recorder, budget->json, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                       "Pod %s no longer matches the selector. Kubernetes would count it until the budget or "
+                       "another of its pods changes.", old->name);
+    }
 }
 
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
                    const struct kube_object *new_object)
 {
     (void)event;
-    if (old)
-        enqueue_budgets(userdata, old->json, !new_object);
-    if (new_object)
-        enqueue_budgets(userdata, new_object->json, true);
+    struct controller *c = userdata;
+    struct disruption *d = c->state;
+    const struct kube_object *pod = new_object ? new_object : old;
+    cleanup_objects struct kube_object_list budgets = {0};
+    find_budgets(d, pod, &budgets);
+    for (size_t i = 0; i < budgets.count; i++)
+        workqueue_add(c->queue, budgets.items[i]->key);
+    if (budgets.count > 1)
+        recorder_event(d->recorder, pod->json, "Warning", "MultiplePodDisruptionBudgets",
+                       "Pod \"%s\"/\"%s\" matches multiple PodDisruptionBudgets.", pod->ns, pod->name);
+    if (old && new_object && !json_equal(meta_labels(old->json), meta_labels(pod->json)))
+        enqueue_former_budgets(c, old, &budgets);
 }
 
 /* A Deployment that wants more or fewer pods changes what is expected. */
