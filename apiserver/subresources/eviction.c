@@ -11,6 +11,7 @@
 #include "common/base/mem.h"
 #include "common/api/selector.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 
 /* More evictions than that which the disruption controller has not seen yet: it must catch up
  * first. */
@@ -52,16 +53,17 @@ static char *why_none_allowed(const cJSON *budget, const char *name)
     const cJSON *c;
     long long current = json_int(budget, "status.currentHealthy", 0),
               desired = json_int(budget, "status.desiredHealthy", 0);
+    bool is_detailed = version_reached(35);
     cJSON_ArrayForEach(c, json_path(budget, "status.conditions"))
     {
-        if (!strcmp(json_str_or(c, "type", ""), "DisruptionAllowed") &&
+        if (is_detailed && !strcmp(json_str_or(c, "type", ""), "DisruptionAllowed") &&
             !strcmp(json_str_or(c, "status", ""), "False") &&
             !strcmp(json_str_or(c, "reason", ""), "SyncFailed") && *json_str_or(c, "message", ""))
             return mem_printf("The disruption budget %s does not allow evicting pods currently "
                               "because it failed sync: %s",
                               name, json_str(c, "message"));
     }
-    if (current <= desired)
+    if (current <= desired || !is_detailed)
         return mem_printf("The disruption budget %s needs %lld healthy pods and has %lld currently",
                           name, desired, current);
     return mem_printf("The disruption budget %s does not allow evicting pods currently", name);
@@ -175,7 +177,9 @@ static bool unmet(struct disruption *d, struct error **err, const char *what, co
         mem_printf("the %s in the precondition (%s) does not match the %s in record (%s). The "
                    "object might have been %s",
                    what, wanted, what, is, hint);
-    api_error_conflict(err, d->w->r, d->w->name, why);
+    struct resource by_kind = *d->w->r; /* Kubernetes names the kind here, not the resource */
+    by_kind.plural = by_kind.kind;
+    api_error_conflict(err, &by_kind, d->w->name, why);
     return false;
 }
 
@@ -197,7 +201,7 @@ static cJSON *disrupt(void *userdata, cJSON *current, const struct stored *store
 {
     (void)stored;
     struct disruption *d = userdata;
-    if (!preconditions_met(d, current, err) || meta_deleting(current))
+    if (!preconditions_met(d, current, err))
         return NULL;
     cJSON *pod = json_dup(current);
     condition_set(conditions_ensure(pod), "DisruptionTarget", "True", "EvictionByEvictionAPI",
@@ -316,7 +320,7 @@ void pod_evict(struct write *w)
     cleanup_json cJSON *eviction = write_decode(w, type, &err);
     const char *in_body = json_str_or(eviction, "metadata.name", "");
     struct delete_options options = {.orphan_dependents = -1};
-    if (eviction && *in_body && strcmp(in_body, w->name) != 0)
+    if (eviction && strcmp(in_body, w->name) != 0)
         api_error_bad_request(&err, "name in URL does not match name in Eviction object");
     if (!eviction || err || !meta_check_namespace(w, eviction, &err) ||
         !write_admit(w, ADMISSION_CREATE, type, eviction, &err) ||
