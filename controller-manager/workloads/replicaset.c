@@ -1,6 +1,6 @@
 /* Keeps as many pods as a ReplicaSet wants, or a ReplicationController: the workload's kind is a
  * parameter. A sync claims the pods, creates or deletes up to 500, and writes the status. While the
- * cache lacks the last sync's writes, no pod is created or deleted. */
+ * cache lacks the last sync's writes, nothing is counted or written. */
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
@@ -294,10 +294,13 @@ static bool sync_replicaset(struct controller *c, const char *key, struct error 
         expectations_forget(r->expectations, key);
         return true;
     }
+    if (!expectations_met(r->expectations, key, r->pods)) {
+        workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS); /* the pods' events come first, as a rule */
+        return true;
+    }
     struct label_selector *selector = r->kind->selector_of(set->json);
     if (!selector)
         return true; /* validated by the API; waiting will not mend it */
-    bool fresh = expectations_met(r->expectations, key, r->pods);
 
     const struct claim claim = {.client = c->client,
                                 .owner = set->json,
@@ -310,7 +313,7 @@ static bool sync_replicaset(struct controller *c, const char *key, struct error 
                                 .eligible = pod_active};
     struct pod_counts counts;
     cleanup_objects struct kube_object_list victims = {0};
-    bool claimed = find_pods(r, set, &claim, fresh && !meta_deleting(set->json), &counts, &victims, err);
+    bool claimed = find_pods(r, set, &claim, !meta_deleting(set->json), &counts, &victims, err);
     label_selector_free(selector);
     cleanup_object struct kube_object *latest = informer_get(r->sets, key);
     if (!latest || strcmp(latest->uid, set->uid) != 0) /* on_set may have come before find_pods */
@@ -320,10 +323,7 @@ static bool sync_replicaset(struct controller *c, const char *key, struct error 
 
     int64_t diff = counts.active - json_int(set->json, "spec.replicas", 1);
     cleanup_error struct error *failure = NULL;
-    if (!fresh)
-        workqueue_add_after(c->queue, key,
-                            STALE_CACHE_RECHECK_MS); /* the pods' events come first, as a rule */
-    else if (!meta_deleting(set->json) && diff != 0)
+    if (!meta_deleting(set->json) && diff != 0)
         manage_replicas(c, set, &victims, diff, &failure);
 
     cleanup_error struct error *status_failure = NULL;
