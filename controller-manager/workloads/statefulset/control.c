@@ -84,17 +84,19 @@ static bool create_claim(const struct stateful_control *c, const cJSON *template
 static bool create_missing_claims(const struct stateful_control *c, int64_t ordinal,
                                   struct error **err)
 {
+    bool done = true;
     const cJSON *t;
     cJSON_ArrayForEach (t, json_path(c->set->json, "spec.volumeClaimTemplates")) {
         cleanup_object struct kube_object *claim = claim_of(c, t, ordinal);
+        struct error **first_error = done ? err : NULL;
         if (claim && meta_deleting(claim->json)) {
-            error_setf(err, "pvc %s is being deleted", claim->name);
-            return false;
+            error_setf(first_error, "pvc %s is being deleted", claim->name);
+            done = false;
+        } else if (!claim && !create_claim(c, t, ordinal, first_error)) {
+            done = false;
         }
-        if (!claim && !create_claim(c, t, ordinal, err))
-            return false;
     }
-    return true;
+    return done;
 }
 
 static bool is_set_current(const struct stateful_control *c, struct error **err)

@@ -172,7 +172,7 @@ static cJSON *reference_to(enum owner owner, const cJSON *set, const cJSON *pod)
 
 cJSON *stateful_claim_new(const cJSON *set, const cJSON *claim_template, int64_t ordinal)
 {
-    static const char *const copied[] = {"labels", "annotations", "finalizers"};
+    static const char *const copied[] = {"labels", "annotations", "finalizers", "ownerReferences"};
     cJSON *claim = cJSON_CreateObject();
     cleanup_free char *name = stateful_claim_name(set, claim_template, ordinal);
     json_map_set_str(claim, "apiVersion", "v1");
@@ -189,9 +189,12 @@ cJSON *stateful_claim_new(const cJSON *set, const cJSON *claim_template, int64_t
         json_map_set(json_ensure_object(claim, "metadata.labels"), label->string, json_dup(label));
     const cJSON *spec = json_get(claim_template, "spec");
     json_map_set(claim, "spec", spec ? json_dup(spec) : cJSON_CreateObject());
-    if (owner_by_policy(set, ordinal) == OWNER_SET)
-        cJSON_AddItemToArray(json_ensure_array(claim, "metadata.ownerReferences"),
-                             reference_to(OWNER_SET, set, NULL));
+    bool conflicting;
+    cJSON *owners = stateful_in_range(set, ordinal)
+                        ? stateful_claim_owners(set, NULL, ordinal, claim, &conflicting)
+                        : NULL;
+    if (owners)
+        json_set(claim, "metadata.ownerReferences", owners);
     return claim;
 }
 
