@@ -4,6 +4,7 @@
  * https://kubernetes.io/docs/concepts/workloads/controllers/daemonset/ */
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
@@ -52,6 +53,12 @@ static bool may_replace_failed(void *ctx, const struct daemon_node *node, const 
     int64_t left = daemon_backoff_left(s->failures, key, time_monotonic_ms());
     if (left) {
         workqueue_add_after(x->c->queue, x->set->key, left);
+        if (daemon_nodes_surge(&x->nodes) && node->should_run && node->pod_count == 1)
+            recorder_event(
+                s->recorder, x->set->json, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                "Pods keep failing on node %s, so the next one waits for a back-off. With maxSurge, "
+                "Kubernetes would create it at once.",
+                node->name);
         return false;
     }
     recorder_event(s->recorder, x->set->json, "Warning", "FailedDaemonPod",

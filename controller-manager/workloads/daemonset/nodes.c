@@ -145,14 +145,15 @@ static int64_t rollout_limit(const struct daemon_nodes *n, const char *which, in
     return count;
 }
 
-static bool surges(const struct daemon_nodes *n)
+bool daemon_nodes_surge(const struct daemon_nodes *n)
 {
     return rollout_limit(n, "maxSurge", 1) > 0;
 }
 
 int64_t daemon_nodes_step_size(const struct daemon_nodes *n, int64_t node_count)
 {
-    int64_t limit = rollout_limit(n, surges(n) ? "maxSurge" : "maxUnavailable", node_count);
+    int64_t limit =
+        rollout_limit(n, daemon_nodes_surge(n) ? "maxSurge" : "maxUnavailable", node_count);
     return limit > 1 ? limit : 1;
 }
 
@@ -195,7 +196,7 @@ static void tend_node(const struct daemon_nodes *n, const struct daemon_node *no
         else if (strcmp(pod_phase(pod), "Succeeded") == 0 || failed(ctx, node, pod))
             daemon_changes_remove(out, pod);
     }
-    if (!surges(n)) {
+    if (!daemon_nodes_surge(n)) {
         for (size_t i = 1; i < count; i++)
             daemon_changes_remove(out, running[i]);
         return;

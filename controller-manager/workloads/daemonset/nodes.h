@@ -47,6 +47,8 @@ void daemon_nodes_tend(const struct daemon_nodes *n,
                        void *ctx, struct daemon_changes *out);
 /* The next step of a rolling update, where nothing else was to be done. */
 void daemon_nodes_roll(const struct daemon_nodes *n, struct daemon_changes *out);
+bool daemon_nodes_surge(
+    const struct daemon_nodes *n); /* Does the strategy allow two pods on a node? */
 /* The most nodes that one step of a rolling update can begin with, in a cluster of that size. */
 int64_t daemon_nodes_step_size(const struct daemon_nodes *n, int64_t node_count);
 /* The set's status. collision_count: of its history. Caller frees. */
