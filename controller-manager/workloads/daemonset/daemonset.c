@@ -76,15 +76,12 @@ static bool create_one(void *ctx, int i, struct error **err)
 }
 
 /* If the cache shows the pod's node as unfit or missing, the API server must agree. */
-static bool is_node_confirmed(const struct look *x, const cJSON *pod, struct error **err)
+static bool is_node_confirmed(const struct look *x, const struct daemon_node *node,
+                              struct error **err)
 {
-    const char *name = daemon_pod_node(pod);
-    const struct daemon_node *node = x->nodes.nodes;
-    while (strcmp(node->name, name) != 0)
-        node++;
     if (node->should_run)
         return true;
-    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, name, NULL);
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, node->name, NULL);
     cleanup_json cJSON *live = NULL;
     if (!read_live(manager_config(x->c->manager)->client, path, NULL, &live, err))
         return false;
@@ -96,9 +93,13 @@ static bool delete_one(void *ctx, int i, struct error **err)
 {
     const struct look *x = ctx;
     const cJSON *pod = x->changes->remove[i];
-    if (!is_node_confirmed(x, pod, err))
+    const char *name = daemon_pod_node(pod);
+    const struct daemon_node *node = x->nodes.nodes;
+    while (strcmp(node->name, name) != 0)
+        node++;
+    if (!is_node_confirmed(x, node, err))
         return false;
-    if (strcmp(pod_phase(pod), "Succeeded") == 0)
+    if (node->may_stay && strcmp(pod_phase(pod), "Succeeded") == 0)
         recorder_event(x->control.recorder, x->set->json, "Normal", "SucceededDaemonPod",
                        "Found succeeded daemon pod %s/%s on node %s, will try to delete it",
                        meta_ns(pod), meta_name(pod), daemon_pod_node(pod));
