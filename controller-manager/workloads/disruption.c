@@ -390,21 +390,6 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         enqueue_former_budgets(c, old, &budgets);
 }
 
-/* A Deployment that wants more or fewer pods changes what is expected. */
-static void on_scaled(void *userdata, enum informer_event event, const struct kube_object *old,
-                      const struct kube_object *new_object)
-{
-    struct controller *c = userdata;
-    struct disruption *d = c->state;
-    if (event != INFORMER_UPDATED ||
-        json_int(old->json, "spec.replicas", 0) == json_int(new_object->json, "spec.replicas", 0))
-        return;
-    cleanup_objects struct kube_object_list budgets = {0};
-    informer_by_index(d->budgets, "namespace", new_object->ns, &budgets);
-    for (size_t i = 0; i < budgets.count; i++)
-        workqueue_add(c->queue, budgets.items[i]->key);
-}
-
 static void setup_disruption_budgets(struct controller *c)
 {
     struct disruption *d = mem_alloc(sizeof *d);
@@ -418,7 +403,6 @@ static void setup_disruption_budgets(struct controller *c)
     manager_index(c->manager, d->budgets, SELECTOR_INDEX, index_selector);
     informer_add_handler(d->budgets, controller_enqueue_object, c);
     informer_add_change_handler(d->pods, on_pod, c);
-    informer_add_handler(d->deployments, on_scaled, c);
 }
 
 static void free_disruption_budgets(struct controller *c)
