@@ -41,6 +41,7 @@ bool pod_control_delete(const struct pod_control *p, const cJSON *pod, struct er
         return true; /* it was replaced or given up, and its event is on the way */
     recorder_event(p->recorder, p->owner->json, "Warning", "FailedDelete", "Error deleting: %s",
                    error_message(e));
+    error_wrap(&e, "unable to delete pods");
     return write_settled(false, &e, NULL, err);
 }
 
