@@ -267,8 +267,12 @@ bool stateful_settle_pod(const struct stateful_control *c, const cJSON *pod, int
     bool conforms = !may_update || stateful_pod_conforms(c->set->json, pod, ordinal);
     if ((!conforms || is_pending) && !create_missing_claims(c, ordinal, err))
         return false;
-    if (!stateful_own_claims(c, pod, ordinal, err))
-        return false;
+    cleanup_error struct error *e = NULL;
+    if (!stateful_own_claims(c, pod, ordinal, &e)) {
+        if (e && !kube_error_is(e, "Conflict"))
+            record_pod_event(c, "update", "Update", meta_name(pod), e);
+        return write_settled(false, &e, NULL, err);
+    }
     if (conforms && !is_pending)
         record_pod_event(c, "update", "Update", meta_name(pod), NULL);
     if (conforms)
@@ -280,7 +284,6 @@ bool stateful_settle_pod(const struct stateful_control *c, const cJSON *pod, int
         return false;
     json_set_str(changed, "metadata.resourceVersion", json_str(pod, "metadata.resourceVersion"));
     stateful_pod_conform(c->set->json, changed, ordinal);
-    cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = update_object(c->client, "v1", "pods", changed, &e);
     if (answer)
         expectations_wrote(c->expectations, c->set->key, meta_version(answer));

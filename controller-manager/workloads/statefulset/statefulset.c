@@ -497,7 +497,7 @@ static bool take_steps(struct look *x, const struct history *history,
            (!x->rolling || roll_to_update_revision(x, err));
 }
 
-/* Whatever stops the steps, the status tells how far they came. */
+/* Whatever stops the steps on pods, the status tells how far they came. */
 static bool sync_pods_and_status(struct controller *c, struct look *x,
                                  const struct label_selector *selector, struct error **err)
 {
@@ -509,7 +509,8 @@ static bool sync_pods_and_status(struct controller *c, struct look *x,
     int64_t next = next_available(&pods);
     free(pods.items);
     cleanup_error struct error *e = NULL;
-    take_steps(x, &s->history, selector, &e);
+    if (!take_steps(x, &s->history, selector, &e) && !x->update) /* its revision is not stored */
+        return write_settled(false, &e, NULL, err);
     if (next)
         workqueue_add_after(c->queue, x->control.set->key, next * 1000);
     if (x->update && x->first_unavailable && blocks_its_update(x, x->first_unavailable)) {
