@@ -312,9 +312,12 @@ static void row_daemonset(const cJSON *o, cJSON *cells)
 static bool daemonset_prepare(cJSON *object, const cJSON *old, const struct subresource *sub,
                               struct error **err)
 {
-    const char *before = json_map_str(json_path(old, "metadata.annotations"), TEMPLATE_GENERATION);
+    const char *before =
+        json_map_str(json_path(old ? old : object, "metadata.annotations"), TEMPLATE_GENERATION);
     long n = before ? strtol(before, NULL, 10) : 0;
-    n += !old || (!sub && !json_equal_at(object, old, "spec.template"));
+    n += old && !sub && !json_equal_at(object, old, "spec.template");
+    if (n < 1)
+        n = 1;
     cleanup_free char *text = mem_printf("%ld", n);
     json_map_set_str(json_ensure_object(object, "metadata.annotations"), TEMPLATE_GENERATION, text);
     return workload_prepare(object, old, sub, err);
