@@ -293,25 +293,26 @@ static bool own_condemned_claims(struct look *x, struct error **err)
 
 /* --- a new template --- */
 
-/* Deletes up to `most` pods of old templates, highest ordinal first; only available ones, or only
- * others. */
-static bool replace_old(struct look *x, int64_t partition, int64_t most, bool that_are_available,
+enum candidates { AVAILABLE_PODS, UNAVAILABLE_PODS, ALL_PODS };
+
+/* Deletes up to `most` pods of old templates, highest ordinal first. */
+static bool replace_old(struct look *x, int64_t partition, int64_t most, enum candidates which,
                         struct error **err)
 {
     for (size_t i = x->replica_count; most > 0 && (int64_t)i > partition; i--) {
         struct member *m = &x->replicas[i - 1];
         if (!m->pod || m->ending || has_revision(m, x->update) ||
-            available(m) != that_are_available)
+            (which != ALL_PODS && available(m) != (which == AVAILABLE_PODS)))
             continue;
-        if (!apply_pod_action(x, m, that_are_available ? ACTION_DELETE : ACTION_DELETE_UNCHANGED,
-                              err))
+        if (!apply_pod_action(
+                x, m, which == UNAVAILABLE_PODS ? ACTION_DELETE_UNCHANGED : ACTION_DELETE, err))
             return false;
         most--;
     }
     return true;
 }
 
-/* As many at once as maxUnavailable lets. What is down already costs nothing more. */
+/* As many at once as maxUnavailable lets. From 1.37, what is down already costs nothing more. */
 static bool roll_by_budget(struct look *x, int64_t partition, const cJSON *max_unavailable,
                            struct error **err)
 {
@@ -320,8 +321,10 @@ static bool roll_by_budget(struct look *x, int64_t partition, const cJSON *max_u
         most = 1;
     for (size_t i = 0; i < x->replica_count; i++)
         unavailable += !available(&x->replicas[i]);
-    return replace_old(x, partition, x->wanted, false, err) &&
-           replace_old(x, partition, most - unavailable, true, err);
+    if (!version_reached(37))
+        return replace_old(x, partition, most - unavailable, ALL_PODS, err);
+    return replace_old(x, partition, x->wanted, UNAVAILABLE_PODS, err) &&
+           replace_old(x, partition, most - unavailable, AVAILABLE_PODS, err);
 }
 
 /* The highest one that is old, if all above it are available. */
