@@ -19,6 +19,9 @@ enum {
     DELETION_TIMEOUT_S = 120 /* as in Kubernetes */
 }; /* how long an evicted pod counts as gone though nobody has deleted it */
 
+/* Each failure is an Event, and quick retries would use up those that a budget may have. */
+enum { FAILURE_RECHECK_MS = 10000 };
+
 struct disruption {
     struct informer *budgets, *pods, *sets, *deployments;
     struct recorder *recorder;
@@ -327,9 +330,8 @@ static bool sync_budget(struct controller *c, const char *key, struct error **er
     } else {
         recorder_event(d->recorder, budget, "Warning", "CalculateExpectedPodCountFailed",
                        "Failed to calculate the number of expected pods: %s", error_message(e));
-        if (!fail_safe(c, budget, error_message(e), err))
-            return false;
-        return write_settled(false, &e, NULL, err);
+        workqueue_add_after(c->queue, key, FAILURE_RECHECK_MS);
+        return fail_safe(c, budget, error_message(e), err);
     }
     if (again)
         workqueue_add_after(c->queue, key, again * 1000);
