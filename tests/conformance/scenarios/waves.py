@@ -1,5 +1,6 @@
 """Runs many scenarios on one side. Those that can share a cluster form a wave, and each wave gets a new cluster."""
 import collections
+import contextlib
 import json
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -31,6 +32,25 @@ class Meeting:
         with self.condition:
             self.count -= 1
             self.release_if_complete()
+
+
+class Load:
+    """Limits the scenarios that run at once, because an overloaded cluster looks settled before it is."""
+
+    def __init__(self, limit):
+        self.free, self.condition = limit, threading.Condition()
+
+    @contextlib.contextmanager
+    def of(self, count):
+        with self.condition:
+            self.condition.wait_for(lambda: self.free >= count)
+            self.free -= count
+        try:
+            yield
+        finally:
+            with self.condition:
+                self.free += count
+                self.condition.notify_all()
 
 
 def wave_key(scenario):
@@ -72,8 +92,12 @@ def run_jobs(side, jobs, hold=None, patience=1):
         count = -(-len(numbers) // world.capacity)
         waves[world] += [numbers[first::count] for first in range(count)]
     for world, lists in waves.items():
+        load = Load(2 * world.capacity)
+
+        def run(numbers):
+            with load.of(len(numbers)):
+                results.update(zip(numbers, run_wave(side, [jobs[number] for number in numbers], hold, patience)))
+
         with ThreadPoolExecutor(world.at_once[side]) as pool:
-            lists.sort(key=len, reverse=True)
-            for numbers, views in zip(lists, pool.map(lambda wave: run_wave(side, [jobs[n] for n in wave], hold, patience), lists)):
-                results.update(zip(numbers, views))
+            list(pool.map(run, sorted(lists, key=len)))
     return [results[number] for number in range(len(jobs))]
