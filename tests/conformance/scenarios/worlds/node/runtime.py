@@ -1,0 +1,142 @@
+"""A proxy between the kubelet and containerd that records CRI calls, and a player that adds their contents to the view:
+
+    Sandbox/POD          the last RunPodSandbox, and whether StopPodSandbox has followed
+    Container/POD/NAME   the last CreateContainer, with the first StopContainer and the last UpdateContainerResources for that name
+    Pull/IMAGE           the last PullImage, and whether one is under way
+"""
+import base64
+import collections
+import functools
+import os
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
+
+import grpc
+from google.protobuf import descriptor_pb2, json_format, message_factory
+
+from api import at
+from cluster import ROOT, SESSION_ID
+from session import Player
+
+os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
+RECORDED = {"RunPodSandbox", "StopPodSandbox", "CreateContainer", "StartContainer", "StopContainer", "UpdateContainerResources",
+            "PullImage"}
+LONG_GRACE = 5  # seconds; a scenario goes on while a container that has more time is being stopped
+
+
+@functools.cache
+def messages():
+    described = subprocess.check_output(["protoc", "-o/dev/stdout", "runtime.proto"], cwd=ROOT / "cri-client")
+    return message_factory.GetMessages(descriptor_pb2.FileDescriptorSet.FromString(described).file)
+
+
+def decode(name, data):
+    return json_format.MessageToDict(messages()[f"runtime.v1.{name}"].FromString(data), preserving_proto_field_name=True)
+
+
+class Runtime(grpc.GenericRpcHandler):
+    def __init__(self, directory):
+        messages()
+        self.calls, self.owners = collections.defaultdict(list), {}  # by session; (session, key in the view) by ID
+        self.channel = grpc.insecure_channel(f"unix://{directory}/containerd.sock", [("grpc.default_authority", "localhost")])
+        self.server = grpc.server(ThreadPoolExecutor(500), [self])
+        self.server.add_insecure_port(f"unix://{directory}/cri.sock")
+        self.server.start()
+
+    def call(self, method, **fields):
+        """Calls containerd without a record. Waits while it is starting."""
+        name = method.partition("/")[2]
+        request = messages()[f"runtime.v1.{name}Request"](**fields).SerializeToString()
+        while True:
+            try:
+                return decode(f"{name}Response", self.channel.unary_unary(f"/runtime.v1.{method}")(request, 60, wait_for_ready=True))
+            except grpc.RpcError as error:
+                if "not initialized" not in error.details():
+                    raise
+                time.sleep(0.05)
+
+    def record(self, name, data):
+        request = decode(f"{name}Request", data)
+        pod = at(request, "sandbox_config.metadata") or at(request, "config.metadata") or {}
+        key = {"RunPodSandbox": f"Sandbox/{pod.get('name')}", "PullImage": f"Pull/{at(request, 'image.image')}",
+               "CreateContainer": f"Container/{pod.get('name')}/{at(request, 'config.metadata.name')}"}.get(name)
+        found = SESSION_ID.search(pod.get("namespace", ""))
+        owner = (found and found[0], key) if key else self.owners.get(request.get("container_id") or request["pod_sandbox_id"], (None, None))
+        call = SimpleNamespace(name=name, request=request, owner=owner, key=owner[1], is_done=False, id=None)
+        self.calls[owner[0]].append(call)
+        return call
+
+    def forward(self, method, data, context):
+        """A call with one response looks on the wire like a stream of one."""
+        name = method.rpartition("/")[2]
+        call = self.record(name, data) if name in RECORDED else SimpleNamespace()
+        metadata = [pair for pair in context.invocation_metadata() if pair[0].startswith("containerd")]
+        responses = self.channel.unary_stream(method)(data, metadata=metadata)
+        context.add_callback(responses.cancel)
+        try:
+            for response in responses:
+                if name in ("RunPodSandbox", "CreateContainer"):
+                    call.id, = decode(f"{name}Response", response).values()
+                    self.owners[call.id] = call.owner
+                yield response
+        except grpc.RpcError as error:
+            context.abort(error.code(), error.details())
+        finally:
+            call.is_done = True
+
+    def service(self, details):
+        return grpc.unary_stream_rpc_method_handler(functools.partial(self.forward, details.method))
+
+    def stop(self):
+        self.server.stop(0).wait()
+        self.channel.close()
+
+
+def container_config(config):
+    """Variables and mounts by their names, because Kubernetes' order is that of a map."""
+    envs = {each["key"]: base64.b64decode(each.get("value", "")).decode(errors="replace") for each in config.get("envs", [])}
+    mounts = {each["container_path"]: {**each, "container_path": None} for each in config.get("mounts", [])}
+    security = at(config, "linux.security_context", {})
+    security.update({key: " ".join(sorted(security[key])) for key in ("masked_paths", "readonly_paths") if key in security})
+    return {**config, "envs": envs, "mounts": mounts}
+
+
+class Calls(Player):
+    def set_up(self):
+        self.calls, self.seen, self.entries = self.cluster.runtime.calls[self.session.id], 0, {}
+
+    def is_working(self, call):
+        if call.name == "PullImage":
+            return not any(mode == "stall" and call.key.endswith(image) for image, mode in list(self.cluster.registry.modes.items()))
+        return call.name != "StopContainer" or int(call.request.get("timeout", 0)) <= LONG_GRACE
+
+    def act(self):
+        """The scenario has not settled while the runtime works for it."""
+        return any(not call.is_done and self.is_working(call) for call in list(self.calls))
+
+    def observe(self):
+        new = self.calls[self.seen:]
+        self.seen += len(new)
+        for call in new:
+            entry, request = self.entries.setdefault(call.key, {}), call.request
+            if call.name == "RunPodSandbox":
+                entry.update(config=request["config"], handler=request.get("runtime_handler"), stopped=None)
+            elif call.name == "StopPodSandbox":
+                entry["stopped"] = True
+            elif call.name == "CreateContainer":
+                entry["config"] = container_config(request["config"])
+            elif call.name == "StopContainer":
+                entry.setdefault("stopTimeout", int(request.get("timeout", 0)))
+            elif call.name == "UpdateContainerResources":
+                entry["update"] = request.get("linux")
+            elif call.name == "PullImage":
+                entry.update(image=request["image"], auth=request.get("auth"))
+        for call in list(self.calls):
+            if call.name == "PullImage" and call.key in self.entries:
+                self.entries[call.key]["waiting"] = not call.is_done and not self.is_working(call)
+        return self.entries
+
+
+PLAYER = Calls
