@@ -625,6 +625,10 @@ bool cri_pull_image(const struct cri *c, const char *image, cri_auth *auth, cri_
     Runtime__V1__PullImageRequest request = RUNTIME__V1__PULL_IMAGE_REQUEST__INIT;
     Runtime__V1__ImageSpec spec = RUNTIME__V1__IMAGE_SPEC__INIT;
     spec.image = (char *)image;
+    if (sandbox) { /* the pod's annotations; the entries of all maps of strings have one layout */
+        spec.annotations = (void *)sandbox->annotations;
+        spec.n_annotations = sandbox->n_annotations;
+    }
     request.image = &spec;
     request.auth = auth;
     request.sandbox_config = sandbox;

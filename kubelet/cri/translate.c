@@ -6,6 +6,8 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/quantity.h"
+#include "common/api/quota.h"
+#include "common/base/saturate.h"
 #include "common/base/timefmt.h"
 #include "kubelet/cgroup/cgroup.h"
 #include "kubelet/spec/spec.h"
@@ -215,13 +217,13 @@ static size_t supplemental_groups(struct arena *a, const cJSON *pod, int64_t **o
     *out = arena_alloc(a, ((size_t)cJSON_GetArraySize(groups) + 2) * sizeof(**out));
     size_t n = 0;
     int64_t fs_group = json_int(pod, "spec.securityContext.fsGroup", -1);
+    if (fs_group >= 0)
+        (*out)[n++] = fs_group;
     cJSON_ArrayForEach(g, groups)
     {
         if (cJSON_IsNumber(g))
             (*out)[n++] = number_value(g);
     }
-    if (fs_group >= 0)
-        (*out)[n++] = fs_group;
     return n;
 }
 
@@ -349,12 +351,12 @@ static void port_mappings(struct arena *a, const cJSON *pod, cri_sandbox_config 
     for (size_t i = 0; i < all.count; i++)
         n += (size_t)cJSON_GetArraySize(json_get(all.items[i].spec, "ports"));
     config->port_mappings = pointers(a, n);
-    for (size_t i = 0; i < all.count && !pod_host_network(pod); i++) {
+    for (size_t i = 0; i < all.count; i++) {
         const cJSON *p;
         cJSON_ArrayForEach(p, json_get(all.items[i].spec, "ports"))
         {
             int64_t host_port = json_int(p, "hostPort", 0);
-            if (host_port <= 0 || host_port > 65535)
+            if (host_port < (all.items[i].kind == CONTAINER_MAIN ? 0 : 1) || host_port > 65535)
                 continue;
             Runtime__V1__PortMapping *m = arena_alloc(a, sizeof(*m));
             runtime__v1__port_mapping__init(m);
@@ -367,8 +369,33 @@ static void port_mappings(struct arena *a, const cJSON *pod, cri_sandbox_config 
     }
 }
 
-static Runtime__V1__LinuxPodSandboxConfig *linux_sandbox(struct arena *a, const struct translate_node *node,
-                                                         const cJSON *pod, const char *cgroup_parent)
+/* For runtimes that size a virtual machine by them. Both are maps of quantities. */
+static cri_resources *sandbox_resources(struct arena *a, const cJSON *requests, const cJSON *limits)
+{
+    cri_resources *r = arena_alloc(a, sizeof(*r));
+    runtime__v1__linux_container_resources__init(r);
+    int64_t cpu_limit = quantity_text_milli(json_str_or(limits, "cpu", "0"));
+    r->cpu_shares = cpu_shares(quantity_text_milli(json_str_or(requests, "cpu", "0")));
+    r->cpu_period = CPU_PERIOD_US;
+    r->cpu_quota = cpu_limit > 0 ? cpu_quota(cpu_limit, CPU_PERIOD_US) : 0;
+    r->memory_limit_in_bytes = quantity_text_value(json_str_or(limits, "memory", "0"));
+    return r;
+}
+
+static void set_sandbox_resources(struct arena *a, const cJSON *pod, Runtime__V1__LinuxPodSandboxConfig *o)
+{
+    const cJSON *overhead = json_path(pod, "spec.overhead");
+    cleanup_json cJSON *bare = overhead ? json_dup(pod) : NULL;
+    if (overhead) {
+        json_remove(bare, "spec.overhead");
+        o->overhead = sandbox_resources(a, overhead, overhead);
+    }
+    cleanup_json cJSON *requests = quota_pod_amounts(bare ? bare : pod, "requests");
+    cleanup_json cJSON *limits = quota_pod_amounts(bare ? bare : pod, "limits");
+    o->resources = sandbox_resources(a, requests, limits);
+}
+
+static Runtime__V1__LinuxPodSandboxConfig *linux_sandbox(struct arena *a, const cJSON *pod, const char *cgroup_parent)
 {
     Runtime__V1__LinuxPodSandboxConfig *o = arena_alloc(a, sizeof(*o));
     runtime__v1__linux_pod_sandbox_config__init(o);
@@ -378,8 +405,8 @@ static Runtime__V1__LinuxPodSandboxConfig *linux_sandbox(struct arena *a, const 
     o->security_context = s;
     s->namespace_options = namespace_options(a, pod);
     const cJSON *pod_security = json_path(pod, "spec.securityContext");
-    s->seccomp = security_profile(a, json_get(pod_security, "seccompProfile"), node->seccomp_dir,
-                                  RUNTIME__V1__PROFILE_TYPE__RuntimeDefault);
+    /* The pod's profile is for its containers, and need not allow what the sandbox does. */
+    s->seccomp = security_profile(a, NULL, NULL, RUNTIME__V1__PROFILE_TYPE__RuntimeDefault);
     int64_t user = json_int(pod_security, "runAsUser", -1), group = json_int(pod_security, "runAsGroup", -1);
     if (user >= 0)
         s->run_as_user = int64_value(a, user);
@@ -396,10 +423,12 @@ static Runtime__V1__LinuxPodSandboxConfig *linux_sandbox(struct arena *a, const 
     const cJSON *e;
     cJSON_ArrayForEach(e, json_get(pod_security, "sysctls"))
     {
-        map_add(&sysctls, json_str_or(e, "name", ""), json_str_or(e, "value", ""));
+        cleanup_free char *name = sysctl_with_dots(json_str_or(e, "name", ""));
+        map_add(&sysctls, name, json_str_or(e, "value", ""));
     }
     o->sysctls = (void *)sysctls.entries;
     o->n_sysctls = sysctls.count;
+    set_sandbox_resources(a, pod, o);
     return o;
 }
 
@@ -441,7 +470,7 @@ cri_sandbox_config *translate_sandbox(struct arena *a, const struct translate_no
     }
     c->annotations = (void *)notes.entries;
     c->n_annotations = notes.count;
-    c->linux = linux_sandbox(a, node, pod, cgroup_parent);
+    c->linux = linux_sandbox(a, pod, cgroup_parent);
     return c;
 }
 
@@ -496,6 +525,29 @@ static void add_memory_bounds(struct map *unified, struct memory_bounds bounds, 
         map_add(unified, "memory.high", bounds.high > 0 ? arena_printf(a, "%lld", (long long)bounds.high) : "max");
 }
 
+/* The container's request, but for a sidecar at least the smallest of the main containers, so that it is not killed before them;
+ * and an equal share of what the pod requests beyond its containers. */
+static int64_t memory_for_oom_score(const cJSON *pod, const cJSON *container)
+{
+    const cJSON *containers = json_path(pod, "spec.containers"), *c;
+    int64_t own = container_resource(container, false, "memory"), least = INT64_MAX;
+    cJSON_ArrayForEach(c, containers)
+    {
+        int64_t request = container_resource(c, false, "memory");
+        least = request < least ? request : least;
+    }
+    if (cJSON_GetArraySize(containers) && !strcmp(json_str_or(container, "restartPolicy", ""), "Always") && least > own)
+        own = least;
+    own = own > 0 ? own : 0;
+    int64_t whole = container_resource(json_get(pod, "spec"), false, "memory");
+    int count = cJSON_GetArraySize(containers) + cJSON_GetArraySize(json_path(pod, "spec.initContainers"));
+    if (whole <= 0 || !count)
+        return own;
+    cleanup_json cJSON *sum = quota_container_amounts(json_get(pod, "spec"), "requests");
+    int64_t taken = quantity_text_value(json_str_or(sum, "memory", "0"));
+    return taken >= 0 && whole > taken ? saturating_add(own, (whole - taken) / count) : own;
+}
+
 cri_resources *translate_resources(struct arena *a, const struct translate_node *node, const cJSON *pod,
                                    const cJSON *container, bool resize)
 {
@@ -506,7 +558,7 @@ cri_resources *translate_resources(struct arena *a, const struct translate_node 
     int64_t cpu_limit = container_limit(pod, container, "cpu");
     int64_t memory_request = container_resource(container, false, "memory");
     int64_t memory_limit = container_limit(pod, container, "memory");
-    r->cpu_shares = cpu_shares(cpu_request);
+    r->cpu_shares = cpu_shares(cpu_request < 0 ? cpu_limit : cpu_request);
     if (cpu_limit > 0) {
         r->cpu_period = CPU_PERIOD_US;
         r->cpu_quota = cpu_quota(cpu_limit, CPU_PERIOD_US);
@@ -514,8 +566,8 @@ cri_resources *translate_resources(struct arena *a, const struct translate_node 
     if (memory_limit > 0)
         r->memory_limit_in_bytes = memory_limit;
     set_hugepages(a, r, container);
-    r->oom_score_adj = oom_score(pod_qos_class(pod), memory_request > 0 ? memory_request : 0, node->memory,
-                                 pod_is_critical(pod), node->oom_lowest);
+    bool is_node_critical = pod_is_critical(pod) && !strcmp(json_str_or(pod, "spec.priorityClassName", ""), "system-node-critical");
+    r->oom_score_adj = oom_score(pod_qos_class(pod), memory_for_oom_score(pod, container), node->memory, is_node_critical, node->oom_lowest);
     if (node->cgroup_v2) { /* on v2 an OOM kill takes all of the container's processes */
         struct map unified = {.arena = a,
                               .descriptor = &runtime__v1__linux_container_resources__unified_entry__descriptor};
@@ -568,10 +620,8 @@ static Runtime__V1__LinuxContainerSecurityContext *container_security(struct are
     s->n_supplemental_groups = supplemental_groups(a, pod, &s->supplemental_groups);
     if (pod_strict_groups(pod))
         s->supplemental_groups_policy = RUNTIME__V1__SUPPLEMENTAL_GROUPS_POLICY__Strict;
-    s->seccomp = security_profile(a, s->privileged ? NULL : security_field(pod, container, "seccompProfile"),
-                                  node->seccomp_dir,
-                                  node->seccomp_default && !s->privileged ? RUNTIME__V1__PROFILE_TYPE__RuntimeDefault
-                                                                          : RUNTIME__V1__PROFILE_TYPE__Unconfined);
+    s->seccomp = security_profile(a, security_field(pod, container, "seccompProfile"), node->seccomp_dir,
+                                  node->seccomp_default ? RUNTIME__V1__PROFILE_TYPE__RuntimeDefault : RUNTIME__V1__PROFILE_TYPE__Unconfined);
     cleanup_json cJSON *apparmor = apparmor_effective_profile(pod, container);
     if (apparmor)
         s->apparmor = security_profile(a, apparmor, NULL, RUNTIME__V1__PROFILE_TYPE__Unconfined);
@@ -584,7 +634,7 @@ static Runtime__V1__LinuxContainerSecurityContext *container_security(struct are
         s->capabilities->n_drop_capabilities =
             string_array(a, json_get(capabilities, "drop"), &s->capabilities->drop_capabilities);
     }
-    if (!s->privileged && strcmp(json_str_or(own, "procMount", "Default"), "Unmasked") != 0) {
+    if (strcmp(json_str_or(own, "procMount", "Default"), "Unmasked") != 0) {
         s->masked_paths = pointers(a, ARRAY_LEN(masked));
         for (size_t i = 0; i < ARRAY_LEN(masked); i++)
             s->masked_paths[s->n_masked_paths++] = copy(a, masked[i]);
@@ -767,7 +817,7 @@ bool translate_image_user(struct arena *a, const struct cri *cri, const char *im
                           cri_container_config *c, struct error **err)
 {
     Runtime__V1__LinuxContainerSecurityContext *s = c->linux->security_context;
-    if (!s->run_as_group || s->run_as_user)
+    if (s->run_as_user)
         return true;
     int64_t uid = -1;
     cleanup_free char *username = NULL;

@@ -73,7 +73,7 @@ cri_container_config *translate_container(struct arena *a, const struct translat
                                           const struct translate_container_input *in,
                                           struct error **err);
 
-/* The runtime refuses a group without a user: such a container gets its image's. */
+/* A container without runAsUser gets its image's user. */
 bool translate_image_user(struct arena *a, const struct cri *cri, const char *image,
                           cri_container_config *c, struct error **err);
 /* names: an array of CDI devices that the runtime is to give the container. */

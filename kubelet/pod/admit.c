@@ -72,10 +72,7 @@ char *admit_sysctls(const cJSON *pod, const char *allowed)
     const cJSON *s;
     cJSON_ArrayForEach(s, json_path(pod, "spec.securityContext.sysctls"))
     {
-        cleanup_free char *name = mem_strdup(json_str_or(s, "name", ""));
-        if (name[strcspn(name, "./")] == '/') /* the first separator says which one it uses */
-            for (char *p = name; *p; p++)
-                *p = *p == '/' ? '.' : *p == '.' ? '/' : *p;
+        cleanup_free char *name = sysctl_with_dots(json_str_or(s, "name", ""));
         bool network;
         if (!is_namespaced(name, &network) ||
             (!admit_sysctl_is_safe(name) && !listed(name, allowed)))

@@ -38,6 +38,15 @@ bool pod_is_critical(const cJSON *pod)
     return json_int(pod, "spec.priority", 0) >= 2000000000 || (source && strcmp(source, "file") == 0);
 }
 
+char *sysctl_with_dots(const char *name)
+{
+    char *copy = mem_strdup(name);
+    if (copy[strcspn(copy, "./")] == '/') /* the first separator says which one it uses */
+        for (char *p = copy; *p; p++)
+            *p = *p == '/' ? '.' : *p == '.' ? '/' : *p;
+    return copy;
+}
+
 bool pod_strict_groups(const cJSON *pod)
 {
     return strcmp(json_str_or(pod, "spec.securityContext.supplementalGroupsPolicy", ""), "Strict") == 0;
