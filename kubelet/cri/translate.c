@@ -252,8 +252,7 @@ static void read_resolv_conf(struct arena *a, const char *text, Runtime__V1__DNS
             dns->n_options = 0;
         while ((server || search || options) && (word = strtok_r(NULL, " \t\r", &save))) {
             if (server) {
-                if (dns->n_servers < 3)
-                    dns->servers[dns->n_servers++] = copy(a, word);
+                dns->servers[dns->n_servers++] = copy(a, word);
                 break;
             }
             if (options)
@@ -283,8 +282,7 @@ static Runtime__V1__DNSConfig *dns_config(struct arena *a, const struct translat
     runtime__v1__dnsconfig__init(dns);
     const char *policy = json_str_or(pod, "spec.dnsPolicy", "ClusterFirst");
     bool none = strcmp(policy, "None") == 0;
-    bool cluster = strcmp(policy, "ClusterFirstWithHostNet") == 0 ||
-                   (strcmp(policy, "ClusterFirst") == 0 && !pod_host_network(pod));
+    bool cluster = pod_wants_cluster_dns(pod);
     if (!none)
         read_resolv_conf(a, node->resolv_conf ? node->resolv_conf : "", dns);
     if (cluster && node->cluster_dns && *node->cluster_dns) {
@@ -330,9 +328,37 @@ static Runtime__V1__DNSConfig *dns_config(struct arena *a, const struct translat
                 dns->options[kept++] = dns->options[i];
         }
         dns->n_options = kept;
-        append_unique(a, &dns->options, &dns->n_options, value ? arena_printf(a, "%s:%s", name, value) : name);
+        append_unique(a, &dns->options, &dns->n_options, value && *value ? arena_printf(a, "%s:%s", name, value) : name);
     }
     return dns;
+}
+
+static char *joined(struct arena *a, char **list, size_t count)
+{
+    cleanup_buf struct buf text = {0};
+    for (size_t i = 0; i < count; i++)
+        buf_printf(&text, "%s%s", i ? " " : "", list[i]);
+    return copy(a, buf_str(&text));
+}
+
+const char *translate_limit_dns(struct arena *a, cri_sandbox_config *c)
+{
+    enum { MOST_SERVERS = 3, MOST_SEARCHES = 32, LONGEST_SEARCH_LINE = 2048 };
+    Runtime__V1__DNSConfig *dns = c->dns_config;
+    const char *warning = NULL;
+    if (dns->n_servers > MOST_SERVERS) {
+        dns->n_servers = MOST_SERVERS;
+        warning = arena_printf(a, "Nameserver limits were exceeded, some nameservers have been omitted, the applied nameserver line is: %s",
+                               joined(a, dns->servers, dns->n_servers));
+    }
+    size_t kept = 0, length = 0;
+    while (kept < dns->n_searches && kept < MOST_SEARCHES && (length += strlen(dns->searches[kept]) + (kept > 0)) <= LONGEST_SEARCH_LINE)
+        kept++;
+    if (kept < dns->n_searches)
+        warning = arena_printf(a, "Search Line limits were exceeded, some search paths have been omitted, the applied search line is: %s",
+                               joined(a, dns->searches, kept));
+    dns->n_searches = kept;
+    return warning;
 }
 
 static Runtime__V1__Protocol protocol_of(const cJSON *port)

@@ -47,6 +47,9 @@ struct translate_node {         /* what is the same for all pods */
 cri_sandbox_config *translate_sandbox(struct arena *a, const struct translate_node *node,
                                       const cJSON *pod, uint32_t attempt,
                                       const char *cgroup_parent);
+/* Drops the name servers and search domains that resolvers would not read. Returns a warning, or
+ * NULL if there were none. */
+const char *translate_limit_dns(struct arena *a, cri_sandbox_config *c);
 
 /* The node's IDs for a user namespace's users and groups, from its root on. */
 struct id_range {

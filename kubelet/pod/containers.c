@@ -110,6 +110,17 @@ static bool hostname_fits(const char *hostname, struct error **err)
     return n <= LONGEST;
 }
 
+static void check_dns(struct kubelet *k, struct arena *a, const cJSON *pod, cri_sandbox_config *config)
+{
+    const char *warning = translate_limit_dns(a, config), *servers = k->translate.cluster_dns;
+    if (warning)
+        kubelet_event(k, pod, NULL, "Warning", "DNSConfigForming", "%s", warning);
+    if (pod_wants_cluster_dns(pod) && !(servers && *servers))
+        kubelet_event(k, pod, NULL, "Warning", "MissingClusterDNS",
+                      "kubelet does not have ClusterDNS IP configured and cannot create Pod using \"ClusterFirst\" policy. "
+                      "Falling back to \"Default\" policy.");
+}
+
 /* Called by the worker: the current sandbox, made anew when it is missing or broken. NULL: not yet. */
 static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct kube_object *o)
 {
@@ -153,6 +164,7 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
     cleanup_arena struct arena a = {0};
     cleanup_free char *cgroup = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
     cri_sandbox_config *config = pod_sandbox_config(k, &a, o->json, attempt, cgroup);
+    check_dns(k, &a, o->json, config);
     if (k->policy_gate && !pod_host_network(o->json))
         policy_gate_prefetch(k->policy_gate, &p->policy_pass);
     int64_t began_us = time_monotonic_us();

@@ -38,6 +38,12 @@ bool pod_is_critical(const cJSON *pod)
     return json_int(pod, "spec.priority", 0) >= 2000000000 || (source && strcmp(source, "file") == 0);
 }
 
+bool pod_wants_cluster_dns(const cJSON *pod)
+{
+    const char *policy = json_str_or(pod, "spec.dnsPolicy", "ClusterFirst");
+    return strcmp(policy, "ClusterFirstWithHostNet") == 0 || (strcmp(policy, "ClusterFirst") == 0 && !pod_host_network(pod));
+}
+
 char *sysctl_with_dots(const char *name)
 {
     char *copy = mem_strdup(name);
