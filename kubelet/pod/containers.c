@@ -200,7 +200,7 @@ static bool restart_waits(struct pod *p, const struct kube_object *o, struct pod
     int64_t now = time_now_micros() / 1000, ended_ms = ended->finished_at / 1000000, remaining = 0;
     if (ended_ms <= 0)
         ended_ms = ended->created_at / 1000000;
-    if (s->image.pulling || s->image.ref || s->image.pull_error)
+    if (s->has_turn || s->image.pulling || s->image.ref || s->image.pull_error)
         return false; /* it was its turn already */
     if (!backoff_active(&s->restart_backoff, container_backoff, ended_ms, now, &remaining)) {
         backoff_next(&s->restart_backoff, container_backoff, ended_ms, now);
@@ -283,7 +283,7 @@ static void stop_if_unfit(struct pod *p, const struct kube_object *o, struct pod
             pod_restart_container(p, s, c->id, grace, message);
         else
             pod_kill_container(p, s, c->id, grace, message);
-    } else if (definition_changed(c, want->spec)) {
+    } else if (want->kind != CONTAINER_INIT && definition_changed(c, want->spec)) {
         message = mem_printf("Container %s definition changed, will be restarted", s->name);
         pod_restart_container(p, s, c->id, grace, message);
     }

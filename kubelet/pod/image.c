@@ -340,6 +340,12 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
     pthread_mutex_lock(&p->lock);
     struct image_state *s = state_of(p, u, &path); /* only this thread moves it */
     bool busy = s->pulling, known = s->ref != NULL;
+    if (!busy && !known && (!s->name || strcmp(s->name, shown) != 0)) { /* another image does not wait for this one's back-off */
+        image_state_clear(s);
+        s->backoff = (struct backoff){0};
+        free(s->name);
+        s->name = mem_strdup(shown);
+    }
     pthread_mutex_unlock(&p->lock);
     if (busy || known)
         return known;

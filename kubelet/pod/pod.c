@@ -60,6 +60,7 @@ static void state_clear(struct pod_container_state *s)
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         free(all[i]);
     image_state_clear(&s->image);
+    free(s->image.name);
     cJSON_Delete(s->applied);
     cJSON_Delete(s->pod_resources);
     free(s->probe_totals);
@@ -75,6 +76,7 @@ void pod_unref(struct pod *p)
     for (size_t i = 0; i < p->image_volume_count; i++) {
         free(p->image_volumes[i].name);
         image_state_clear(&p->image_volumes[i].image);
+        free(p->image_volumes[i].image.name);
     }
     free(p->image_volumes);
     runtime_sandboxes_clear(&p->sandboxes);

@@ -14,6 +14,7 @@
 /* An image that a container or a volume needs. */
 struct image_state {
     bool pulling;
+    char *name;        /* as in the spec, of the image that the other members are about */
     char *ref;         /* what was found or pulled; NULL: look */
     char *pull_error;  /* of the last pull */
     int64_t failed_ms; /* wall clock */
@@ -31,6 +32,7 @@ struct pod_container_state {
     struct backoff restart_backoff;
     int64_t held_until_ms; /* monotonic: it could not be made or started, and is not tried again
                               before that */
+    bool has_turn;         /* its back-off is over, but it could not be created yet; the worker's */
     struct image_state image;
     /* the running instance that the following is about */
     char *instance; /* container id */

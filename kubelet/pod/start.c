@@ -37,6 +37,8 @@ static void create_fails(struct pod *p, const struct kube_object *o, struct pod_
     pthread_mutex_lock(&p->lock);
     pod_set_waiting(s, reason, message);
     s->held_until_ms = time_monotonic_ms() + RETRY_MS;
+    s->has_turn = true;
+    image_state_clear(&s->image); /* the next attempt looks for the image that the spec names then */
     cleanup_free char *path = pod_field_path(s);
     pthread_mutex_unlock(&p->lock);
     kubelet_event(p->kubelet, o->json, path, "Warning", "Failed", "Error: %s", message);
@@ -366,6 +368,13 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cleanup_error struct error *failure = NULL;
     if (!images_are_here(p, o, s, spec))
         return false;
+    /* As in Kubernetes, a start that has pulled its image goes on with it. If the spec has another by now, the next sync replaces it. */
+    cleanup_json cJSON *as_pulled = strcmp(s->image.name, json_str_or(spec, "image", "")) != 0 ? json_dup(spec) : NULL;
+    if (as_pulled) {
+        json_set_str(as_pulled, "image", s->image.name);
+        spec = as_pulled;
+        pod_wake(p);
+    }
     int64_t began_us = time_monotonic_us();
     if (!mount_images(p, o, spec, &failure)) {
         create_fails(p, o, s, "CreateContainerError", failure);
@@ -441,10 +450,8 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     set_instance(p, s, id); /* its end may be told before its start returns */
     if (!cri_start_container(&k->cri, id, &failure)) {
         set_instance(p, s, NULL);
-        pthread_mutex_lock(&p->lock);
-        image_state_clear(&s->image); /* this was its turn: the next one comes after its back-off */
-        pthread_mutex_unlock(&p->lock);
         create_fails(p, o, s, "RunContainerError", failure);
+        s->has_turn = false; /* the next one comes after its back-off */
         return false;
     }
     kubelet_event(k, o->json, path, "Normal", "Started", "Started container %s", s->name);
@@ -464,6 +471,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     s->probing = 0;
     free(s->kill_reason);
     s->kill_reason = NULL;
+    s->has_turn = false;
     image_state_clear(&s->image); /* the next start looks again, as its pull policy says */
     pod_set_waiting(s, NULL, NULL);
     pthread_mutex_unlock(&p->lock);
