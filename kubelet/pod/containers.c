@@ -407,6 +407,16 @@ static bool bring_up(struct pod *p, const struct kube_object *o, const struct po
     return initialized || (ok && no_wait);
 }
 
+/* Its image is being pulled or has just arrived, or its postStart hook runs. The end of either wakes the pod. */
+static bool is_starting(struct pod *p, const struct pod_container *want)
+{
+    pthread_mutex_lock(&p->lock);
+    const struct pod_container_state *s = pod_state(p, want->name);
+    bool starting = s->image.pulling || s->image.ref || s->post_start_running;
+    pthread_mutex_unlock(&p->lock);
+    return starting;
+}
+
 static void refresh_volumes(struct pod *p, const struct kube_object *o)
 {
     enum { REFRESH_MS = 60000 };
@@ -530,12 +540,15 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
             initialized = true;
     }
     bool resized = true;
+    bool held = false; /* containers start one after the other, so each may rely on the postStart hooks before it */
     bool up = true; /* an init container waits for the one before, ephemeral ones for none */
     for (size_t i = 0; i < all.count; i++) {
-        if (!up && all.items[i].kind != CONTAINER_EPHEMERAL)
+        const struct runtime_container *c = pod_instance(p, all.items[i].name, sandbox->id);
+        if ((!up && all.items[i].kind != CONTAINER_EPHEMERAL) || (held && !(c && c->state == CONTAINER_RUNNING)))
             continue;
         bool came_up = bring_up(p, o, &all.items[i], sandbox, initialized, &resized);
         up = came_up || all.items[i].kind >= CONTAINER_MAIN;
+        held = held || is_starting(p, &all.items[i]);
     }
     if (p->resizing && resized)
         resized = pod_actuate_cgroup(p, o, cgroup, &limits);

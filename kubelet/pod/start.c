@@ -85,8 +85,13 @@ static bool images_are_here(struct pod *p, const struct kube_object *o, struct p
         all = false;
         said = said || waits_for(p, o, s, state);
     }
-    if (pod_container_image(p, o, s, spec))
+    if (pod_container_image(p, o, s, spec)) {
+        pthread_mutex_lock(&p->lock);
+        if (said) /* it holds up no other container, and may name another image by the next attempt */
+            image_state_clear(&s->image);
+        pthread_mutex_unlock(&p->lock);
         return all;
+    }
     if (!said)
         waits_for(p, o, s, &s->image);
     return false;
