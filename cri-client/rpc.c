@@ -123,6 +123,26 @@ static void pluck(grpc_completion_queue *cq, void *tag)
     grpc_completion_queue_pluck(cq, tag, gpr_inf_future(GPR_CLOCK_REALTIME), NULL);
 }
 
+static _Thread_local const atomic_bool *cancel_flag;
+
+void rpc_cancel_on(const atomic_bool *flag)
+{
+    cancel_flag = flag;
+}
+
+static void pluck_or_cancel(grpc_completion_queue *cq, void *tag, grpc_call *call)
+{
+    enum { CHECK_MS = 250 };
+    while (cancel_flag && !atomic_load(cancel_flag)) {
+        gpr_timespec next = gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_millis(CHECK_MS, GPR_TIMESPAN));
+        if (grpc_completion_queue_pluck(cq, tag, next, NULL).type != GRPC_QUEUE_TIMEOUT)
+            return;
+    }
+    if (cancel_flag)
+        grpc_call_cancel(call, NULL);
+    pluck(cq, tag);
+}
+
 bool rpc_unary(struct rpc_client *c, const char *method, const void *request, size_t len,
                int64_t timeout_ms, struct buf *answer, struct error **err)
 {
@@ -173,7 +193,7 @@ bool rpc_unary_with(struct rpc_client *c, const char *header, const char *value,
     grpc_call_error started = grpc_call_start_batch(call, ops, ARRAY_LEN(ops), ops, NULL);
     assert(started == GRPC_CALL_OK);
     (void)started;
-    pluck(cq, ops);
+    pluck_or_cancel(cq, ops, call);
 
     bool ok = status == GRPC_STATUS_OK;
     if (ok)

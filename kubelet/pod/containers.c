@@ -1,6 +1,7 @@
 /* Which containers of a pod should run, and in which order they come up.
  * https://kubernetes.io/docs/concepts/workloads/pods/init-containers/
  * https://kubernetes.io/docs/concepts/workloads/pods/sidecar-containers/ */
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -121,6 +122,23 @@ static void check_dns(struct kubelet *k, struct arena *a, const cJSON *pod, cri_
                       "Falling back to \"Default\" policy.");
 }
 
+static void report_improvements(struct kubelet *k, const cJSON *pod)
+{
+    if (json_path(pod, "spec.securityContext.runAsGroup") && !json_path(pod, "spec.securityContext.runAsUser"))
+        kubelet_event(k, pod, NULL, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                      "The pod has runAsGroup without runAsUser. Kubernetes with containerd would fail to create its sandbox.");
+    const cJSON *container, *port;
+    cJSON_ArrayForEach(container, json_path(pod, "spec.initContainers"))
+    {
+        cJSON_ArrayForEach(port, json_get(container, "ports"))
+        {
+            if (json_int(port, "hostPort", 0) && !pod_host_network(pod))
+                kubelet_event(k, pod, NULL, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                              "An init container's hostPort is published. Kubernetes 1.34 would ignore it.");
+        }
+    }
+}
+
 /* Called by the worker: the current sandbox, made anew when it is missing or broken. NULL: not yet. */
 static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct kube_object *o)
 {
@@ -177,6 +195,7 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
         return NULL;
     }
     retry_over(p);
+    report_improvements(k, o->json);
     kubelet_metrics_started_pod();
     step_phase("sandbox", NULL, began_us, NULL);
     step_summarize("created the sandbox");

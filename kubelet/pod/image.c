@@ -7,6 +7,7 @@
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
 #include "common/pod/image_name.h"
+#include "cri-client/rpc.h"
 #include "kubelet/credential/provider_account.h"
 #include "kubelet/credential/pull_records.h"
 #include "kubelet/cri/bundled_images.h"
@@ -205,12 +206,14 @@ static char *pull_from_registry(struct pod *p, const cJSON *pod, const char *ima
     char *ref = NULL;
     bool ok = false;
     size_t tries = 0;
+    rpc_cancel_on(&p->cancel_pulls);
     do { /* without credentials once, with each of them otherwise */
         error_free(failure);
         failure = NULL;
         cri_auth *auth = credentials.count ? credentials.items[tries] : NULL;
         ok = cri_pull_image(&p->kubelet->cri, image, auth, sandbox, &ref, &failure);
     } while (!ok && ++tries < credentials.count);
+    rpc_cancel_on(NULL);
     if (ok && k->pull_records) {
         cleanup_free char *id = NULL; /* CRI-O answers a pull with a digest instead */
         cri_image_status(&k->cri, ref, &id, NULL);
@@ -244,7 +247,8 @@ static void pull_image(void *arg)
     cleanup_free char *told =
         ok ? mem_printf("Successfully pulled image \"%s\" in %.3gs (%.3gs including waiting)", j->shown, seconds, seconds)
            : mem_printf("Failed to pull image \"%s\": %s", j->shown, why);
-    record_pull_event(j, ok ? "Normal" : "Warning", ok ? "Pulled" : "Failed", told);
+    if (ok || !atomic_load(&p->cancel_pulls))
+        record_pull_event(j, ok ? "Normal" : "Warning", ok ? "Pulled" : "Failed", told);
     step_phase("pull-image", j->container, pull_began_us, why);
     if (ok)
         step_summarize("pulled the image %s", j->shown);

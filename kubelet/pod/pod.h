@@ -97,6 +97,7 @@ struct pod {
     int64_t suspend_deadline_ms; /* monotonic: for its containers to exit; 0: no shutdown */
     bool suspended;              /* they all have */
     bool terminating;
+    atomic_bool cancel_pulls;
     int64_t terminating_since_ms; /* monotonic */
     int64_t grace_seconds;
     bool resources_released; /* no container, volume or control group is left */

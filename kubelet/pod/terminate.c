@@ -2,6 +2,7 @@
  * rest of the grace period; sidecars go last. When nothing runs, the sandbox, devices, volumes and
  * cgroup are released; dead containers and logs stay until the pod is deleted.
  * https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination */
+#include "common/api/improvement.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -252,11 +253,15 @@ void pod_sync_terminating(struct pod *p, const struct kube_object *o)
         grace = 1; /* deleted by force: nobody waits */
     if (grace < 1 && (asked || p->removed))
         grace = 1;
+    bool cancels_pull = false, shortens = p->terminating && grace < p->grace_seconds;
     if (!p->terminating) {
+        for (size_t i = 0; i < p->state_count; i++)
+            cancels_pull = cancels_pull || p->states[i].image.pulling;
+        atomic_store(&p->cancel_pulls, true);
         p->terminating = true;
         p->terminating_since_ms = now;
         p->grace_seconds = grace;
-    } else if (grace < p->grace_seconds) { /* shortened meanwhile: counted from now */
+    } else if (shortens) { /* counted from now */
         p->grace_seconds = grace;
         p->terminating_since_ms = now;
     }
@@ -264,6 +269,12 @@ void pod_sync_terminating(struct pod *p, const struct kube_object *o)
     size_t running = stop_all(p, deadline);
     bool done = p->resources_released, delete = asked || p->removed;
     pthread_mutex_unlock(&p->lock);
+    if (cancels_pull)
+        kubelet_event(p->kubelet, o->json, NULL, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                      "The image pull is cancelled. Kubernetes 1.34 would keep the pod until the pull has ended.");
+    if (shortens && running)
+        kubelet_event(p->kubelet, o->json, NULL, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                      "The shorter grace period applies. Kubernetes 1.34 would let the containers use up the first one.");
     if (running) {
         if (deadline > now)
             pod_wake_after(p, deadline - now + 1); /* nobody's turn outlasts the pod's time */
