@@ -153,6 +153,8 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
     cleanup_error struct error *failure = NULL;
     uint32_t attempt = current ? current->attempt + 1 : 0;
     if (current) {
+        if (!current->ready && pod_empty_sandbox(p, o)) /* one that has only lost its network is replaced at once */
+            return NULL;
         kubelet_event(k, o->json, NULL, "Normal", "SandboxChanged",
                       "Pod sandbox changed, it will be killed and re-created.");
         for (size_t i = 0; i < p->sandboxes.count; i++) {

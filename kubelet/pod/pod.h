@@ -100,6 +100,7 @@ struct pod {
     atomic_bool cancel_pulls;
     int64_t terminating_since_ms; /* monotonic */
     int64_t grace_seconds;
+    int64_t sandbox_deadline_ms; /* monotonic: for the containers of a broken sandbox to exit; 0: none */
     bool resources_released; /* no container, volume or control group is left */
     bool settled;            /* its status is final: not computed again */
     struct backoff retry;    /* volumes, sandbox: the last failure */
@@ -155,6 +156,8 @@ bool pod_is_done(struct pod *p, const struct kube_object *o);
 void pod_sync_terminating(struct pod *p, const struct kube_object *o); /* terminate.c */
 /* Stops the containers if the pod has a suspend_deadline_ms, and returns whether it has. */
 bool pod_sync_suspending(struct pod *p); /* terminate.c */
+/* Stops the containers of a broken sandbox, and returns whether some still run. */
+bool pod_empty_sandbox(struct pod *p, const struct kube_object *o); /* terminate.c */
 void pod_kill_container(struct pod *p, struct pod_container_state *s, const char *id,
                         int64_t grace_seconds,
                         const char *message); /* terminate.c; with the lock held */

@@ -203,6 +203,32 @@ bool pod_sync_suspending(struct pod *p)
     return deadline != 0;
 }
 
+bool pod_empty_sandbox(struct pod *p, const struct kube_object *o)
+{
+    enum { KILLED = 137 };
+    cleanup_pod_containers struct pod_container_list all = {0};
+    pod_containers(o->json, &all);
+    pthread_mutex_lock(&p->lock);
+    for (size_t i = 0; i < all.count; i++) { /* being stopped is a failure, even with the exit code 0 */
+        const struct pod_container *want = &all.items[i];
+        const struct runtime_container *c = pod_instance(p, want->name, NULL);
+        struct pod_container_state *s = pod_state(p, want->name);
+        if (c && c->state == CONTAINER_RUNNING && container_restarts(o->json, want, KILLED) && !container_restarts(o->json, want, 0)) {
+            free(s->replaced);
+            s->replaced = mem_strdup(c->id);
+        }
+    }
+    int64_t now = time_monotonic_ms(), deadline = p->sandbox_deadline_ms;
+    if (!deadline)
+        deadline = now + json_int(o->json, "spec.terminationGracePeriodSeconds", 30) * 1000;
+    bool running = stop_all(p, deadline) > 0;
+    p->sandbox_deadline_ms = running ? deadline : 0;
+    pthread_mutex_unlock(&p->lock);
+    if (running && deadline > now)
+        pod_wake_after(p, deadline - now + 1); /* sidecars wait no longer than that */
+    return running;
+}
+
 /* Takes everything of the pod off the node but what the runtime keeps for its logs. */
 static bool release_pod_resources(struct pod *p, const struct kube_object *o, struct error **err)
 {
