@@ -129,7 +129,7 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
 
     cJSON *o = cJSON_CreateObject();
     json_set_str(o, "name", want->name);
-    const char *blocked = s ? s->waiting_reason : NULL;
+    const char *blocked = s && !in->terminal ? s->waiting_reason : NULL;
     /* As Kubernetes says it: of every container of a pod that has init containers. */
     const cJSON *init = json_path(in->pod, "spec.initContainers");
     const char *idle = cJSON_GetArraySize(init) ? "PodInitializing" : "ContainerCreating";
@@ -190,14 +190,14 @@ const char *status_phase(const cJSON *pod, const cJSON *init_statuses, const cJS
                          bool terminal)
 {
     const cJSON *spec, *status;
-    int pending_init = 0, failed_init = 0;
+    int pending_init = 0, pending_sidecars = 0, failed_init = 0;
     bool init_ended = false; /* one failed, and is not tried again */
     cJSON_ArrayForEach (spec, json_path(pod, "spec.initContainers")) {
         status = find_by(init_statuses, "name", json_str_or(spec, "name", ""));
         const cJSON *state = json_get(status, "state");
         if (strcmp(json_str_or(spec, "restartPolicy", ""), "Always") == 0) {
             if (!json_bool(status, "started", false))
-                pending_init++;
+                pending_sidecars++;
         } else if (exited_badly(state) ||
                    (json_get(state, "waiting") && exited_badly(json_get(status, "lastState")))) {
             failed_init++;
@@ -236,10 +236,12 @@ const char *status_phase(const cJSON *pod, const cJSON *init_statuses, const cJS
         return "Failed";
     if (terminal && (stopped || running))
         return stopped + running == succeeded && !waiting_count ? "Succeeded" : "Failed";
-    if (terminal && (failed_init || pending_init || waiting_count))
+    if (terminal && (failed_init || pending_init || pending_sidecars || waiting_count))
         return "Failed"; /* it ended before it came to run */
-    if ((pending_init || failed_init) && !started)
+    if ((pending_init || pending_sidecars || failed_init) && !started)
         return "Pending";
+    if (pending_init && again && !running && !pod_may_restart_all(pod))
+        return "Pending"; /* it is initialized again in a new sandbox */
     if (waiting_count)
         return "Pending";
     if (running && !unknown)
@@ -273,6 +275,61 @@ static void withhold_terminal_phase(const struct status_input *in, cJSON *status
         started = started || json_str(s, "containerID");
     }
     json_set_str(status, "phase", started ? "Running" : "Pending");
+}
+
+static bool was_created(const cJSON *status)
+{
+    return status && (!json_path(status, "state.waiting") || json_path(status, "lastState.terminated"));
+}
+
+static bool has_waiting(const cJSON *statuses)
+{
+    const cJSON *s;
+    cJSON_ArrayForEach (s, statuses) {
+        if (!was_created(s))
+            return true;
+    }
+    return false;
+}
+
+static void terminate_if_waiting(cJSON *s)
+{
+    if (!json_path(s, "state.waiting"))
+        return;
+    json_remove(s, "state.waiting");
+    json_set_int(s, "state.terminated.exitCode", 137);
+    json_set_str(s, "state.terminated.reason", "ContainerStatusUnknown");
+    json_set_str(s, "state.terminated.message",
+                 "The container could not be located when the pod was terminated");
+}
+
+/* In a pod that has ended, the containers whose turn had come are shown as killed. */
+static void terminate_waiting(const struct status_input *in, cJSON *status)
+{
+    cJSON *init = json_get(status, "initContainerStatuses"), *s;
+    terminate_if_waiting(cJSON_GetArrayItem(init, 0));
+    const cJSON *old = find_by(json_get(in->old_status, "conditions"), "type", "Initialized");
+    if (init && strcmp(json_str_or(old, "status", ""), "True") != 0)
+        return;
+    cJSON_ArrayForEach (s, json_get(status, "containerStatuses")) {
+        terminate_if_waiting(s);
+    }
+}
+
+/* All termination messages of a pod together have at most 12 KiB. */
+static void shorten_messages(cJSON *container_status, size_t containers)
+{
+    static const char *const paths[] = {"state.terminated.message", "lastState.terminated.message"};
+    size_t most = (size_t)12 * 1024 / containers;
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        cJSON *message = json_path(container_status, paths[i]);
+        if (!cJSON_IsString(message) || strlen(message->valuestring) <= most)
+            continue;
+        size_t end = most;
+        while (end && ((unsigned char)message->valuestring[end] & 0xc0) == 0x80)
+            end--; /* not inside a character */
+        message->valuestring[end] = '\0';
+    }
 }
 
 /* --- conditions --- */
@@ -315,6 +372,12 @@ static void add_conditions(const struct status_input *in, cJSON *status,
 {
     const char *phase = json_str_or(status, "phase", "");
     bool done = strcmp(phase, "Succeeded") == 0, failed = strcmp(phase, "Failed") == 0;
+    /* Kubernetes fails a pod that was deleted while Pending, but leaves its conditions alone. */
+    bool was_pending =
+        in->terminal && !in->end_phase && has_waiting(json_get(status, "containerStatuses")) &&
+        strcmp(status_phase(in->pod, json_get(status, "initContainerStatuses"),
+                            json_get(status, "containerStatuses"), false),
+               "Pending") == 0;
     cleanup_buf struct buf incomplete = {0}, unready = {0};
     bool started = false;
     for (size_t i = 0; i < all->count && all->items[i].kind != CONTAINER_EPHEMERAL; i++) {
@@ -355,7 +418,7 @@ static void add_conditions(const struct status_input *in, cJSON *status,
     struct condition ready = {"Ready", true, NULL, NULL};
     if (done)
         ready = (struct condition){"Ready", false, "PodCompleted", NULL};
-    else if (failed)
+    else if (failed && !was_pending)
         ready = (struct condition){"Ready", false, "PodFailed", NULL};
     else if (unready.len)
         ready = (struct condition){"Ready", false, "ContainersNotReady", unready_text};
@@ -412,6 +475,19 @@ cJSON *status_compute(const struct status_input *in)
     int64_t generation = json_int(in->pod, "metadata.generation", 0);
     if (generation > 0)
         json_set_int(status, "observedGeneration", generation);
+    char now[TIME_TEXT_MAX];
+    json_set_str(status, "startTime",
+                 json_str_or(in->old_status, "startTime", time_format(in->now, now)));
+    json_set_str(status, "qosClass",
+                 json_str_or(in->pod, "status.qosClass", pod_qos_class(in->pod)));
+    if (in->end_reason)
+        json_set_str(status, "reason", in->end_reason);
+    if (in->end_message)
+        json_set_str(status, "message", in->end_message);
+    if (in->rejected) {
+        json_set_str(status, "phase", "Failed");
+        return status;
+    }
     cleanup_pod_containers struct pod_container_list all = {0};
     pod_containers(in->pod, &all);
     bool has_init = false;
@@ -419,6 +495,7 @@ cJSON *status_compute(const struct status_input *in)
     for (size_t i = 0; i < all.count; i++) {
         const char *field = container_kind_status(all.items[i].kind);
         cJSON *s = container_status(in, &all.items[i], json_get(in->old_status, field));
+        shorten_messages(s, all.count);
         if (all.items[i].kind == CONTAINER_MAIN) {
             cJSON_AddItemToArray(statuses, s);
             continue;
@@ -430,21 +507,17 @@ cJSON *status_compute(const struct status_input *in)
         has_init = true;
         cJSON_AddItemToArray(init_statuses, s);
     }
+    const char *end = pod_is_terminal(in->pod) ? json_str(in->pod, "status.phase") : in->end_phase;
     json_set_str(status, "phase",
-                 in->end_phase ? in->end_phase
-                               : status_phase(in->pod, init_statuses, statuses, in->terminal));
-    if (in->end_reason)
-        json_set_str(status, "reason", in->end_reason);
-    if (in->end_message)
-        json_set_str(status, "message", in->end_message);
+                 end ? end : status_phase(in->pod, init_statuses, statuses, in->terminal));
     if (has_init)
         json_set(status, "initContainerStatuses", init_statuses);
     else
         cJSON_Delete(init_statuses);
     json_set(status, "containerStatuses", statuses);
-    if (in->end_phase && !in->containers->count && !json_get(in->old_status, "containerStatuses"))
-        json_remove(status, "containerStatuses"); /* rejected: its containers never were */
     add_conditions(in, status, &all);
+    if (in->terminal)
+        terminate_waiting(in, status);
     withhold_terminal_phase(
         in, status); /* after the conditions, which say that the pod has completed */
     if (in->host_ip && *in->host_ip)
@@ -456,11 +529,6 @@ cJSON *status_compute(const struct status_input *in)
         json_set_str(status, "podIP", json_str(in->old_status, "podIP"));
         json_set(status, "podIPs", json_dup(json_get(in->old_status, "podIPs")));
     }
-    char now[TIME_TEXT_MAX];
-    json_set_str(status, "startTime",
-                 json_str_or(in->old_status, "startTime", time_format(in->now, now)));
-    json_set_str(status, "qosClass",
-                 json_str_or(in->pod, "status.qosClass", pod_qos_class(in->pod)));
     return status;
 }
 

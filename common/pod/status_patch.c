@@ -129,6 +129,12 @@ static void drop_old_members(cJSON *conditions, const cJSON *old)
     }
 }
 
+/* A rejected pod has no conditions, but those of other writers must stay. */
+static bool has_only_scheduled(const cJSON *conditions)
+{
+    return cJSON_GetArraySize(conditions) == 1 && has_type(conditions, "PodScheduled");
+}
+
 /* A strategic merge patch: conditions merge by type; the lists of addresses, which would merge by
  * address, are replaced. */
 cJSON *status_patch(const char *uid, const cJSON *api_status, const cJSON *status)
@@ -140,7 +146,7 @@ cJSON *status_patch(const char *uid, const cJSON *api_status, const cJSON *statu
         const char *name = own_members[i];
         const cJSON *v = json_get(status, name), *a = json_get(api_status, name);
         if (!v) {
-            if (a)
+            if (a && (strcmp(name, "conditions") != 0 || has_only_scheduled(a)))
                 json_map_set(out, name, cJSON_CreateNull());
             continue;
         }

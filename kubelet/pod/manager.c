@@ -239,6 +239,7 @@ static bool reject(struct pod *p, const struct kube_object *o, const char *reaso
 {
     pthread_mutex_lock(&p->lock);
     if (!p->end_phase) {
+        p->rejected = true;
         p->end_phase = mem_strdup("Failed");
         p->end_reason = mem_strdup(reason);
         p->end_message = mem_printf("Pod was rejected: %s", message);

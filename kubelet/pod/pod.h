@@ -87,7 +87,7 @@ struct pod {
     size_t image_volume_count;
 
     int64_t first_seen_ms; /* monotonic; 0 once it was seen running: the worker's */
-    bool admitted;
+    bool admitted, rejected;
     char *end_phase, *end_reason,
         *end_message;      /* rejected, evicted or past its deadline: it must end */
     bool ended_by_kubelet; /* with end_phase: the DisruptionTarget condition, and end_grace seconds

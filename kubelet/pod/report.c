@@ -157,6 +157,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
             .end_phase = p->end_phase,
             .end_reason = p->end_reason,
             .end_message = p->end_message,
+            .rejected = p->rejected,
             .disrupted = p->ended_by_kubelet,
             .recursive_read_only = runtime_handler_has_recursive_read_only(p->kubelet, sandbox ? sandbox->handler : NULL),
             .terminal = false,

@@ -33,8 +33,9 @@ static void read_termination_message(struct runtime_container *c)
         strcmp(c->termination_policy, "FallbackToLogsOnError") == 0)
         logs_tail(c->log_path, MAX_MESSAGE_LINES, MAX_MESSAGE_LOG, &text);
     if (text.len) {
+        char *both = mem_printf("%s%s%s", c->message ? c->message : "", c->message && *c->message ? ": " : "", buf_str(&text));
         free(c->message);
-        c->message = buf_take(&text);
+        c->message = both;
     }
 }
 

@@ -234,12 +234,12 @@ START_TEST(status_of_a_rejected_pod)
     struct runtime_sandboxes sandboxes = {0};
     struct runtime_containers containers = {0};
     struct status_input in = {.pod = pod, .sandboxes = &sandboxes, .containers = &containers, .end_phase = "Failed",
-                              .end_reason = "OutOfcpu", .end_message = "Pod was rejected: ...", .terminal = true, .now = 5};
+                              .end_reason = "OutOfcpu", .end_message = "Pod was rejected: ...", .rejected = true, .terminal = true, .now = 5};
     cleanup_json cJSON *s = status_compute(&in);
     ck_assert_str_eq(json_str(s, "phase"), "Failed");
     ck_assert_str_eq(json_str(s, "reason"), "OutOfcpu");
     ck_assert_ptr_null(json_get(s, "containerStatuses"));
-    ck_assert_str_eq(json_str(condition(s, "Ready"), "reason"), "PodFailed");
+    ck_assert_ptr_null(json_get(s, "conditions"));
 }
 END_TEST
 
