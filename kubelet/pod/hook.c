@@ -1,4 +1,4 @@
-/* Lifecycle handlers: exec, httpGet, tcpSocket (accepted as by Kubernetes, and as little done), sleep. */
+/* Lifecycle handlers: exec, httpGet and sleep. The API accepts tcpSocket, but as in Kubernetes it fails. */
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -35,6 +35,7 @@ bool pod_run_hook(struct pod *p, const cJSON *pod, const cJSON *container, const
         struct check_http check;
         if (!check_http_from_json(http, container, ip, &check, err))
             return false;
+        check.any_status = true;
         enum check_result r = check_http(&check, timeout_ms > 0 ? timeout_ms : 30000, p->kubelet->version, &message);
         check_http_clear(&check);
         bool ok = r == CHECK_SUCCESS || r == CHECK_WARNING;
@@ -50,5 +51,6 @@ bool pod_run_hook(struct pod *p, const cJSON *pod, const cJSON *container, const
         return true;
     }
     (void)pod;
-    return true;
+    error_setf(err, "invalid handler");
+    return false;
 }

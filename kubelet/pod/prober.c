@@ -58,6 +58,24 @@ static enum check_result run_grpc_probe(const char *ip, int port, const char *se
     return CHECK_FAILURE;
 }
 
+/* As in Kubernetes, $(NAME) sees only the literal values in `env`. */
+static cJSON *expand_command(const cJSON *command, const cJSON *container)
+{
+    cleanup_env struct env_list env = {0};
+    const cJSON *e;
+    cJSON_ArrayForEach(e, json_get(container, "env"))
+    {
+        env_set(&env, json_str_or(e, "name", ""), json_str_or(e, "value", ""));
+    }
+    cJSON *words = cJSON_CreateArray();
+    cJSON_ArrayForEach(e, command)
+    {
+        cleanup_free char *word = env_expand(cJSON_IsString(e) ? e->valuestring : "", &env, NULL);
+        cJSON_AddItemToArray(words, cJSON_CreateString(word));
+    }
+    return words;
+}
+
 static enum check_result run_probe_handler(struct session *x, const cJSON *pod, const cJSON *spec,
                                            const cJSON *probe, const char *ip, struct buf *message)
 {
@@ -65,8 +83,9 @@ static enum check_result run_probe_handler(struct session *x, const cJSON *pod, 
     const cJSON *action;
     (void)pod;
     if ((action = json_get(probe, "exec"))) {
+        cleanup_json cJSON *command = expand_command(json_get(action, "command"), spec);
         struct check_argv argv;
-        check_argv_from_json(json_get(action, "command"), &argv);
+        check_argv_from_json(command, &argv);
         cleanup_error struct error *failure = NULL;
         int code = 0;
         bool ok = cri_exec_sync(&k->cri, x->id, argv.items, argv.count, x->settings.timeout_ms / 1000, message, &code,

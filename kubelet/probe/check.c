@@ -178,7 +178,7 @@ enum check_result check_http(const struct check_http *c, int64_t timeout_ms, con
         url = next;
         next = NULL;
     }
-    if (r.status < 200 || r.status >= 400) {
+    if (!c->any_status && (r.status < 200 || r.status >= 400)) {
         buf_printf(message, "HTTP probe failed with statuscode: %d", r.status);
         return CHECK_FAILURE;
     }

@@ -15,6 +15,7 @@ struct check_http {
     char *url;
     char *host;         /* "10.244.0.5:8080" */
     struct buf headers; /* lines of http_add_header() */
+    bool any_status;    /* every response is a success, as for a hook */
 };
 /* From an HTTPGetAction; named ports are looked up in the container. */
 bool check_http_from_json(const cJSON *http, const cJSON *container, const char *pod_ip,
