@@ -125,7 +125,12 @@ bool log_rotate(const char *path, int64_t max_size, int64_t max_files,
                 struct error **err)
 {
     struct stat st;
-    if (stat(path, &st) != 0 || st.st_size < max_size)
+    if (stat(path, &st) != 0) {
+        if (errno == ENOENT) /* somebody has deleted it, and the runtime writes to a file that nobody can read */
+            reopen(userdata, err);
+        return false;
+    }
+    if (st.st_size < max_size)
         return false;
     size_t count;
     char **files = rotated_files(path, &count);
