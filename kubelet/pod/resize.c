@@ -77,7 +77,7 @@ static void note_pending(struct pod *p, const struct kube_object *o, const char 
     p->resize_reason = r;
     p->resize_message = m;
     pthread_mutex_unlock(&p->lock);
-    if (told)
+    if (told || !version_reached(35))
         return;
     cleanup_free char *text = resize_text(o, message), *event = mem_printf("Resize%s", reason);
     kubelet_event(p->kubelet, o->json, NULL, "Warning", event, "Pod resize %s: %s", reason, text);
@@ -216,7 +216,8 @@ struct kube_object *pod_allocate(struct pod *p, const struct kube_object *o)
     pthread_mutex_unlock(&p->lock);
     pods_weigh(p->kubelet);
     cleanup_free char *text = resize_text(o, NULL);
-    kubelet_event(p->kubelet, o->json, NULL, "Normal", "ResizeStarted", "Pod resize started: %s", text);
+    if (version_reached(35))
+        kubelet_event(p->kubelet, o->json, NULL, "Normal", "ResizeStarted", "Pod resize started: %s", text);
     return kube_object_ref((struct kube_object *)o);
 }
 
@@ -323,16 +324,35 @@ static void note_error(struct pod *p, char *message_taken)
 }
 
 /* The kernel would kill a process to get below such a limit. */
-static bool is_below_usage(struct pod *p, const char *cgroup, int64_t limit)
+static void check_usage(struct pod *p, const char *cgroup, const char *whose, int64_t limit, struct buf *problems)
 {
-    if (limit <= 0)
-        return false;
-    int64_t usage = cgroups_memory_usage(p->kubelet->cgroups, cgroup);
-    if (usage <= limit)
-        return false;
-    note_error(p, mem_printf("attempting to set pod memory limit (%lld) below current usage (%lld)", (long long)limit,
-                             (long long)usage));
-    return true;
+    int64_t usage = limit > 0 ? cgroups_memory_usage(p->kubelet->cgroups, cgroup) : 0;
+    if (limit > 0 && usage > limit)
+        buf_printf(problems, "%sattempting to set %s memory limit (%lld) below current usage (%lld)", problems->len ? ", " : "", whose,
+                   (long long)limit, (long long)usage);
+}
+
+/* Checks the pod's limit, and that of a container if c is not NULL. */
+static bool is_below_usage(struct pod *p, const cJSON *pod, const struct runtime_container *c, int64_t limit)
+{
+    struct pod_resources whole;
+    pod_effective_resources(pod, &whole);
+    cleanup_free char *group = cgroups_pod_path(p->kubelet->cgroups, pod_qos_class(pod), p->uid);
+    cleanup_buf struct buf problems = {0};
+    if (whole.memory_limit != p->limits.memory)
+        check_usage(p, group, "pod", whole.memory_limit, &problems);
+    if (c) {
+        cleanup_free char *own = cgroups_container_path(p->kubelet->cgroups, group, c->id), *whose = mem_printf("container \"%s\"", c->name);
+        size_t before = problems.len;
+        check_usage(p, own, whose, limit, &problems);
+        if (before && problems.len > before) {
+            note_error(p, mem_printf("cannot decrease memory limits: [%s]", buf_str(&problems)));
+            return true;
+        }
+    }
+    if (problems.len)
+        note_error(p, mem_printf("cannot decrease memory limits: %s", buf_str(&problems)));
+    return problems.len > 0;
 }
 
 bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_container_state *s, const cJSON *spec,
@@ -353,6 +373,7 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
         p->resizing = true;
     if (restart && !s->stopping) {
         cleanup_free char *message = mem_printf("Container %s resize requires restart", s->name);
+        s->restart_backoff = (struct backoff){0}; /* it counts for one size only */
         pod_restart_container(p, s, c->id, json_int(o->json, "spec.terminationGracePeriodSeconds", 30), message);
     }
     pthread_mutex_unlock(&p->lock);
@@ -369,9 +390,7 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
         resources->cpu_quota = resources->cpu_period = 0;
     if (!resources->memory_limit_in_bytes)
         resources->memory_limit_in_bytes = -1;
-    cleanup_free char *group = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
-    cleanup_free char *own = cgroups_container_path(k->cgroups, group, c->id);
-    if (is_below_usage(p, own, resources->memory_limit_in_bytes))
+    if (is_below_usage(p, o->json, c, resources->memory_limit_in_bytes))
         return false;
     cleanup_error struct error *failure = NULL;
     if (!cri_update_resources(&k->cri, c->id, resources, &failure)) {
@@ -390,7 +409,7 @@ bool pod_actuate_cgroup(struct pod *p, const struct kube_object *o, const char *
                         const struct cgroup_limits *limits)
 {
     const cJSON *whole = json_path(o->json, "spec.resources");
-    if (whole && limits->memory != p->limits.memory && is_below_usage(p, cgroup, limits->memory))
+    if (whole && is_below_usage(p, o->json, NULL, 0))
         return false;
     cleanup_error struct error *failure = NULL;
     if (!cgroups_ensure_pod(p->kubelet->cgroups, cgroup, limits, &failure)) {
