@@ -11,6 +11,7 @@
 #include "common/api/node_selector.h"
 #include "common/api/quantity.h"
 #include "common/api/quota.h"
+#include "common/api/taints.h"
 #include "common/base/saturate.h"
 #include "common/pod/declared_features.h"
 #include "common/program/features.h"
@@ -114,14 +115,18 @@ static char *admit_apparmor(const cJSON *pod)
 
 /* --- what the scheduler would have seen to, for pods that name their node themselves --- */
 
-static char *node_unfit(const struct kubelet *k, const cJSON *pod)
+static char *node_unfit(const struct kubelet *k, const cJSON *pod, const char **reason)
 {
     cleanup_object struct kube_object *node = k->agent ? k->node_object(k->agent) : NULL;
     if (!node)
         return NULL; /* not known yet */
-    bool fits = node_suits_pod(json_get(pod, "spec"), json_path(node->json, "metadata.labels"), k->node_name);
-    return fits ? NULL
-                : mem_strdup("Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector");
+    *reason = "NodeAffinity";
+    if (!node_suits_pod(json_get(pod, "spec"), json_path(node->json, "metadata.labels"), k->node_name))
+        return mem_strdup("Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector");
+    *reason = "TaintToleration";
+    if (untolerated_taint(json_path(node->json, "spec.taints"), json_path(pod, "spec.tolerations"), true))
+        return mem_strdup("Predicate TaintToleration failed: node(s) had taints that the pod didn't tolerate");
+    return NULL;
 }
 
 /* Returns the rejection message; "OutOf<resource>" goes to *reason. */
@@ -132,9 +137,9 @@ static char *out_of(const char *resource, int64_t requested, int64_t used, int64
                       (long long)requested, (long long)used, (long long)capacity);
 }
 
-static bool is_hugepages(const char *resource)
+static bool is_counted_in_bytes(const char *resource)
 {
-    return strncmp(resource, "hugepages-", 10) == 0;
+    return strncmp(resource, "hugepages-", 10) == 0 || strcmp(resource, "ephemeral-storage") == 0;
 }
 
 char *admit_hugepages(const cJSON *pod, const cJSON *used, const cJSON *capacity, char **reason)
@@ -143,7 +148,7 @@ char *admit_hugepages(const cJSON *pod, const cJSON *used, const cJSON *capacity
     const cJSON *r;
     cJSON_ArrayForEach(r, own)
     {
-        if (!is_hugepages(r->string))
+        if (!is_counted_in_bytes(r->string))
             continue;
         int64_t want = quantity_text_value(json_map_str(own, r->string));
         int64_t taken = quantity_text_value(json_map_str(used, r->string));
@@ -155,15 +160,15 @@ char *admit_hugepages(const cJSON *pod, const cJSON *used, const cJSON *capacity
     return NULL;
 }
 
-/* Huge pages that the node has, and those that its other pods asked for. */
-static char *hugepages_missing(struct kubelet *k, const struct pod *p, const cJSON *pod, char **reason)
+/* The huge pages and ephemeral storage that the node has, and what its other pods asked for. */
+static char *bytes_missing(struct kubelet *k, const struct pod *p, const cJSON *pod, char **reason)
 {
     cleanup_json cJSON *own = quota_pod_amounts(pod, "requests");
     const cJSON *r;
     bool any = false;
     cJSON_ArrayForEach(r, own)
     {
-        any = any || is_hugepages(r->string);
+        any = any || is_counted_in_bytes(r->string);
     }
     if (!any)
         return NULL;
@@ -181,6 +186,8 @@ static char *hugepages_missing(struct kubelet *k, const struct pod *p, const cJS
     pods_free_list(list);
     cleanup_json cJSON *capacity = cJSON_CreateObject();
     node_add_hugepages(capacity);
+    cleanup_free char *storage = mem_printf("%lld", (long long)(k->allocatable_ephemeral > 0 ? k->allocatable_ephemeral : INT64_MAX));
+    json_map_set_str(capacity, "ephemeral-storage", storage);
     return admit_hugepages(pod, used, capacity, reason);
 }
 
@@ -221,7 +228,7 @@ char *admit_resources(struct kubelet *k, const struct pod *p, const cJSON *pod, 
         *reason = mem_strdup("NodePorts");
         return mem_strdup("Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports");
     }
-    return hugepages_missing(k, p, pod, reason);
+    return bytes_missing(k, p, pod, reason);
 }
 
 char *admit_refuses(const struct kubelet *k, const cJSON *pod, const char **reason)
@@ -252,8 +259,7 @@ char *admit_refuses(const struct kubelet *k, const cJSON *pod, const char **reas
     cleanup_free char *missing = declared_features_text(declared_features_for_pod(pod) & ~declared_features_enabled());
     if (*missing)
         return mem_printf("Pod requires node features that are not available: %s", missing);
-    *reason = "NodeAffinity";
-    return node_unfit(k, pod);
+    return node_unfit(k, pod, reason);
 }
 
 char *pod_refused_under_pressure(const cJSON *pod, unsigned pressure)
