@@ -202,13 +202,14 @@ static bool has_image(struct pod_step *step, struct container *container,
 {
     const char *image = json_str_or(wanted->spec, "image", ""), *event = NULL;
     bool is_new;
-    if (!image_name_is_valid(image)) {
+    cleanup_free char *problem = image_name_problem(image);
+    if (problem) {
         event = "InspectFailed";
         is_new = set_waiting(
             container, "InvalidImageName",
             mem_printf(
-                "Failed to apply default image tag \"%s\": couldn't parse image name \"%s\": invalid reference format",
-                image, image));
+                "Failed to apply default image tag \"%s\": couldn't parse image name \"%s\": %s",
+                image, image, problem));
     } else if (!behavior_of(step, wanted)->missing_image) {
         return true;
     } else if (same_text(json_str_or(wanted->spec, "imagePullPolicy", ""), "Never")) {

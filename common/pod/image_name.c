@@ -1,24 +1,80 @@
 #include "common/pod/image_name.h"
-#include <ctype.h>
+#include <stdbool.h>
+#include <string.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
 
-bool image_name_is_valid(const char *image)
+#define LOWER     "abcdefghijklmnopqrstuvwxyz"
+#define UPPER     "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define DIGITS    "0123456789"
+#define LONGEST_PATH 255
+#define LONGEST_TAG 128
+
+/* Returns the end of names such as "a/b-c.d", or NULL if there is none. */
+static const char *skip_path(const char *p)
 {
-    if (!*image || strlen(image) > 1024)
-        return false;
-    const char *slash = strrchr(image, '/');
-    for (const char *p = image; *p; p++) {
-        if (isspace((unsigned char)*p) || iscntrl((unsigned char)*p))
-            return false;
-        /* Upper case is for tags, digests and host names only. */
-        if (isupper((unsigned char)*p) && (!slash || p > slash) && !strchr(image, '@')) {
-            const char *colon = strrchr(slash ? slash : image, ':');
-            if (!colon || p < colon)
-                return false;
-        }
+    for (size_t n; (n = strspn(p, LOWER DIGITS));) {
+        p += n;
+        size_t separator = *p == '-' ? strspn(p, "-") : text_after(p, "__") ? 2 : *p && strchr("._/", *p);
+        if (!separator)
+            return p;
+        p += separator;
     }
-    return true;
+    return NULL;
+}
+
+static const char *skip_host(const char *image)
+{
+    size_t first = strcspn(image, "/");
+    bool is_host = strcspn(image, ".:" UPPER) < first || text_after(image, "localhost/");
+    return image[first] && is_host ? image + first + 1 : image;
+}
+
+static bool is_digest(const char *text)
+{
+    static const struct {
+        const char *prefix;
+        size_t length;
+    } kinds[] = {{"sha256:", 64}, {"sha384:", 96}, {"sha512:", 128}};
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        const char *hex = text_after(text, kinds[i].prefix);
+        if (hex && strspn(hex, DIGITS "abcdef") == kinds[i].length && !hex[kinds[i].length])
+            return true;
+    }
+    return false;
+}
+
+static bool image_name_is_valid(const char *image)
+{
+    const char *path = skip_host(image), *end = skip_path(path);
+    if (!end || end - path > LONGEST_PATH || image + strspn(image, LOWER UPPER DIGITS ".-:[]/") < path)
+        return false;
+    if (*end == ':') {
+        size_t tag = strspn(end + 1, LOWER UPPER DIGITS "_.-");
+        if (!tag || tag > LONGEST_TAG || strchr(".-", end[1]))
+            return false;
+        end += 1 + tag;
+    }
+    return !*end || (*end == '@' && is_digest(end + 1));
+}
+
+char *image_name_problem(const char *image)
+{
+    if (image_name_is_valid(image))
+        return NULL;
+    const char *path = skip_host(image);
+    size_t length = strcspn(path, ":");
+    if (strcspn(path, UPPER) >= length)
+        return mem_strdup("invalid reference format");
+    return mem_printf("invalid reference format: repository name (%s%.*s) must be lowercase",
+                      strchr(image, '/') ? "" : "library/", (int)length, path);
+}
+
+const char *image_default_pull_policy(const char *image)
+{
+    const char *end = image_name_is_valid(image) ? skip_path(skip_host(image)) : "?";
+    bool is_latest = !*end || strcmp(end, ":latest") == 0 || text_after(end, ":latest@");
+    return is_latest ? "Always" : "IfNotPresent";
 }
 
 char *image_name_qualify(const char *name)

@@ -1,8 +1,9 @@
 /* Names of container images. */
 #pragma once
-#include <stdbool.h>
 
-/* Whether a kubelet passes this name on to the runtime. */
-bool image_name_is_valid(const char *image);
+/* NULL for a valid name; otherwise Kubernetes' message, which the caller frees. */
+char *image_name_problem(const char *image);
+/* "Always" for a valid name with the tag latest, or with neither tag nor digest. */
+const char *image_default_pull_policy(const char *image);
 /* "busybox" becomes "docker.io/library/busybox:latest". The caller frees the result. */
 char *image_name_qualify(const char *name);

@@ -315,10 +315,11 @@ static bool backing_off(struct pod *p, const struct kube_object *o, struct image
     return active;
 }
 
+enum { SECRET_AGE_MS = 10000 };
+
 /* May the pod use an image that is on the node, without asking the registry? */
 static bool may_use_image(struct pod *p, const cJSON *pod, const struct user *u, const char *image, const char *id)
 {
-    enum { SECRET_AGE_MS = 10000 };
     struct pull_records *records = p->kubelet->pull_records;
     if (pull_records_allow(records, image, id, NULL) || (offline_is_active() && pod_has_run(pod)))
         return true;
@@ -337,6 +338,14 @@ static bool may_use_image(struct pod *p, const cJSON *pod, const struct user *u,
            last->hash == container_hash(pod_find_container(pod, u->container, NULL));
 }
 
+/* The pod will need them on a node that lacks the image. */
+static void warn_of_missing_secrets(struct pod *p, const cJSON *pod, const char *image)
+{
+    cleanup_keyring struct keyring keys = {0};
+    if (!offline_is_active())
+        add_pod_credentials(p, pod, image, SECRET_AGE_MS, &keys);
+}
+
 static bool ensure_image(struct pod *p, const struct kube_object *o, const struct user *u,
                          const char *shown, const char *policy)
 {
@@ -353,10 +362,9 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
     pthread_mutex_unlock(&p->lock);
     if (busy || known)
         return known;
-    if (!image_name_is_valid(shown)) {
-        cleanup_free char *message = mem_printf("Failed to apply default image tag \"%s\": couldn't parse image name "
-                                                "\"%s\": invalid reference format",
-                                                shown, shown);
+    cleanup_free char *problem = image_name_problem(shown);
+    if (problem) {
+        cleanup_free char *message = mem_printf("Failed to apply default image tag \"%s\": couldn't parse image name \"%s\": %s", shown, shown, problem);
         image_fails(p, o, s, path, "InvalidImageName", message);
         return false;
     }
@@ -377,6 +385,7 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
             set_found(s, ref);
             pthread_mutex_unlock(&p->lock);
             step_summarize("image present");
+            warn_of_missing_secrets(p, o->json, image);
             kubelet_event(p->kubelet, o->json, path, "Normal", "Pulled",
                           "Container image \"%s\" already present on machine", shown);
             return true;

@@ -230,21 +230,23 @@ static bool service_env(struct pod *p, const cJSON *pod, struct env_list *out, s
     const char *ns = json_str_or(pod, "metadata.namespace", "");
     /* The Services that were there before the pod are in its environment. */
     int64_t known_ms = p->first_seen_ms ? time_monotonic_ms() - p->first_seen_ms : AGE_MS;
+    bool has_api = true;
     if (json_bool(pod, "spec.enableServiceLinks", true)) {
         /* A static pod runs without an API, too. */
         cleanup_object struct kube_object *own = object_cache_get(p->kubelet->objects, "services", ns, NULL, known_ms < AGE_MS ? known_ms : AGE_MS,
                                                                      p->is_static ? NULL : err);
         if (!own && !p->is_static)
             return false;
+        has_api = own != NULL;
         if (own)
             env_add_services(out, own->json, NULL);
     }
-    if (env_get(out, "KUBERNETES_SERVICE_HOST") || p->is_static)
+    if (env_get(out, "KUBERNETES_SERVICE_HOST") || (p->is_static && !has_api))
         return true;
     cleanup_object struct kube_object *of_default =
-        object_cache_get(p->kubelet->objects, "services", "default", NULL, 10000, err);
+        object_cache_get(p->kubelet->objects, "services", "default", NULL, 10000, p->is_static ? NULL : err);
     if (!of_default)
-        return false;
+        return p->is_static;
     env_add_services(out, of_default->json, "kubernetes");
     return true;
 }

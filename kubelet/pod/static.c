@@ -12,6 +12,7 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "common/json/yaml.h"
+#include "common/pod/image_name.h"
 #include "kubelet/volume/type.h"
 #include <dirent.h>
 #include <errno.h>
@@ -84,6 +85,35 @@ static char *content_hash(const cJSON *pod, const char *file, const char *node_n
     return hex;
 }
 
+static bool has_unique_names(const cJSON *pod, struct error **err)
+{
+    cleanup_pod_containers struct pod_container_list all = {0};
+    pod_containers(pod, &all);
+    for (size_t i = 0; i < all.count; i++)
+        if (pod_find_container(pod, all.items[i].name, NULL) != all.items[i].spec) {
+            error_setf(err, "two containers are named \"%s\"", all.items[i].name);
+            return false;
+        }
+    return true;
+}
+
+/* Those of the API's defaults that depend on other fields. */
+static void default_containers(cJSON *containers)
+{
+    cJSON *c;
+    cJSON_ArrayForEach(c, containers)
+    {
+        if (!json_get(c, "imagePullPolicy"))
+            json_set_str(c, "imagePullPolicy", image_default_pull_policy(json_str_or(c, "image", "")));
+        const cJSON *limit;
+        cJSON_ArrayForEach(limit, json_path(c, "resources.limits"))
+        {
+            if (limit->string && !json_get(json_path(c, "resources.requests"), limit->string))
+                json_map_set(json_ensure_object(c, "resources.requests"), limit->string, json_dup(limit));
+        }
+    }
+}
+
 cJSON *static_pod_parse(const char *text, size_t len, const char *file, const char *node_name,
                         struct error **err)
 {
@@ -100,9 +130,11 @@ cJSON *static_pod_parse(const char *text, size_t len, const char *file, const ch
         error_setf(err, "it has no name or no container");
         return NULL;
     }
-    if (refers_to_api(pod, err))
+    if (refers_to_api(pod, err) || !has_unique_names(pod, err))
         return NULL;
     cleanup_free char *hash = content_hash(pod, file, node_name);
+    default_containers(json_path(pod, "spec.initContainers"));
+    default_containers(json_path(pod, "spec.containers"));
     cleanup_free char *name = mem_printf("%s-%s", given, node_name);
     json_set_str(pod, "metadata.name", name);
     if (!*json_str_or(pod, "metadata.namespace", ""))
