@@ -41,6 +41,8 @@ struct pod *pod_new(struct kubelet *k, struct kube_object *object)
     p->uid = mem_strdup(object->uid);
     p->key = mem_strdup(object->key);
     p->object = kube_object_ref(object);
+    char now[TIME_TEXT_MAX];
+    p->seen = mem_strdup(time_format_micro(time_now_micros(), now));
     p->first_seen_ms = time_monotonic_ms();
     pthread_mutex_init(&p->lock, NULL);
     return p;
@@ -97,6 +99,7 @@ void pod_unref(struct pod *p)
     free(p->end_message);
     free(p->ended_id);
     free(p->cause);
+    free(p->seen);
     free(p->uid);
     free(p->key);
     pthread_mutex_destroy(&p->lock);
@@ -219,6 +222,7 @@ void pod_downward(const struct pod *p, const struct kube_object *o, struct downw
     const struct kubelet *k = p->kubelet;
     *out = (struct downward_source){
         .pod = o->json,
+        .seen = p->seen,
         .node_name = k->node_name,
         .host_ip = k->node_ip,
         .pod_ips = pod_ips(p),

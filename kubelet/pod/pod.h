@@ -86,6 +86,7 @@ struct pod {
     struct image_volume *image_volumes; /* those that a container was to mount */
     size_t image_volume_count;
 
+    char *seen;            /* the annotation kubernetes.io/config.seen; constant */
     int64_t first_seen_ms; /* monotonic; 0 once it was seen running: the worker's */
     bool admitted, rejected;
     char *end_phase, *end_reason,

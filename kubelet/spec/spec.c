@@ -236,6 +236,18 @@ static bool subscript(const char *path, const char *base, struct buf *key)
     return true;
 }
 
+/* With the two that Kubernetes' kubelet adds to its copy of a pod. */
+static cJSON *visible_annotations(const struct downward_source *s)
+{
+    const cJSON *own = json_path(s->pod, "metadata.annotations");
+    cJSON *all = cJSON_IsObject(own) ? json_dup(own) : cJSON_CreateObject();
+    if (s->seen && !json_get(all, "kubernetes.io/config.source")) {
+        json_map_set_str(all, "kubernetes.io/config.seen", s->seen);
+        json_map_set_str(all, "kubernetes.io/config.source", "api");
+    }
+    return all;
+}
+
 bool downward_field(const struct downward_source *s, const char *path, struct buf *out, struct error **err)
 {
     static const char *const plain[] = {"metadata.name", "metadata.namespace", "metadata.uid", "spec.nodeName"};
@@ -245,17 +257,18 @@ bool downward_field(const struct downward_source *s, const char *path, struct bu
             return true;
         }
     }
+    cleanup_json cJSON *annotations = strncmp(path, "metadata.annotations", 20) == 0 ? visible_annotations(s) : NULL;
+    const cJSON *map = annotations ? annotations : json_path(s->pod, "metadata.labels");
     cleanup_buf struct buf key = {0};
     if (subscript(path, "metadata.labels", &key) || subscript(path, "metadata.annotations", &key)) {
-        const cJSON *map = json_path(s->pod, path[9] == 'l' ? "metadata.labels" : "metadata.annotations");
         const char *v = json_map_str(map, buf_str(&key));
         buf_adds(out, v ? v : "");
         return true;
     }
     if (strcmp(path, "metadata.labels") == 0 || strcmp(path, "metadata.annotations") == 0) {
-        add_map(json_path(s->pod, path), out);
+        add_map(map, out);
     } else if (strcmp(path, "spec.serviceAccountName") == 0) {
-        buf_adds(out, json_str_or(s->pod, "spec.serviceAccountName", "default"));
+        buf_adds(out, json_str_or(s->pod, "spec.serviceAccountName", ""));
     } else if (strcmp(path, "status.hostIP") == 0) {
         const char *ips = s->host_ip ? s->host_ip : "";
         buf_add(out, ips, strcspn(ips, ","));

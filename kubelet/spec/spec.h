@@ -45,6 +45,7 @@ struct downward_source {
     const char *node_name, *host_ip,
         *pod_ips; /* pod_ips comma-joined, first is primary; NULL if not known yet */
     int64_t allocatable_cpu_milli, allocatable_memory, allocatable_ephemeral;
+    const char *seen; /* when the kubelet first saw the pod; may be NULL */
     const char
         *empty_dirs; /* the directory of the pod's emptyDir volumes, for fileKeyRef; or NULL */
 };
