@@ -9,15 +9,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/quantity.h"
-
-/* Always for images without a tag or digest and for ":latest", else IfNotPresent. */
-static const char *pull_policy(const char *image)
-{
-    if (!*image || strchr(image, '@'))
-        return "IfNotPresent";
-    const char *slash = strrchr(image, '/'), *tag = strchr(slash ? slash : image, ':');
-    return !tag || !strcmp(tag, ":latest") ? "Always" : "IfNotPresent";
-}
+#include "common/pod/image_name.h"
 
 static void default_http_get(cJSON *http)
 {
@@ -30,8 +22,10 @@ static void default_probe(cJSON *probe)
     static const struct {
         const char *name;
         int value;
-    } values[] = {
-        {"timeoutSeconds", 1}, {"periodSeconds", 10}, {"successThreshold", 1}, {"failureThreshold", 3}};
+    } values[] = {{"timeoutSeconds", 1},
+                  {"periodSeconds", 10},
+                  {"successThreshold", 1},
+                  {"failureThreshold", 3}};
     if (!cJSON_IsObject(probe))
         return;
     for (size_t i = 0; i < ARRAY_LEN(values); i++) {
@@ -64,7 +58,7 @@ static void default_container(cJSON *c)
         return;
     default_string(c, "terminationMessagePath", "/dev/termination-log");
     default_string(c, "terminationMessagePolicy", "File");
-    default_string(c, "imagePullPolicy", pull_policy(default_text(c, "image")));
+    default_string(c, "imagePullPolicy", image_default_pull_policy(default_text(c, "image")));
     EACH (port, json_get(c, "ports")) {
         default_string(port, "protocol", "TCP");
     }
@@ -92,8 +86,8 @@ void default_volume_source(cJSON *v)
     cJSON *host_path = json_get(v, "hostPath");
     if (cJSON_IsObject(host_path) && !json_get(host_path, "type"))
         json_map_set_str(host_path, "type", "");
-    cJSON *iscsi = json_get(v, "iscsi"), *rbd = json_get(v, "rbd"), *azure = json_get(v, "azureDisk"),
-          *scale = json_get(v, "scaleIO");
+    cJSON *iscsi = json_get(v, "iscsi"), *rbd = json_get(v, "rbd"),
+          *azure = json_get(v, "azureDisk"), *scale = json_get(v, "scaleIO");
     default_string(iscsi, "iscsiInterface", "default");
     default_string(rbd, "pool", "rbd");
     default_string(rbd, "user", "admin");
@@ -123,13 +117,15 @@ static void default_volume(cJSON *v)
     default_volume_source(v);
     cJSON *image = json_get(v, "image");
     if (image)
-        default_string(image, "pullPolicy", pull_policy(default_text(image, "reference")));
+        default_string(image, "pullPolicy",
+                       image_default_pull_policy(default_text(image, "reference")));
     cJSON *claim = json_path(v, "ephemeral.volumeClaimTemplate.spec");
     if (claim)
         default_pvc_spec(claim);
 }
 
-static const char *const container_lists[] = {"initContainers", "containers", "ephemeralContainers"};
+static const char *const container_lists[] = {"initContainers", "containers",
+                                              "ephemeralContainers"};
 
 void default_pod_spec(cJSON *spec)
 {
@@ -183,7 +179,8 @@ static void requests_from_limits(cJSON *c)
 /* podIP is the first of podIPs. If they differ, podIP counts: an old client has changed it. */
 static void default_pod_ips(cJSON *status)
 {
-    const char *ip = default_text(status, "podIP"), *first = default_text(cJSON_GetArrayItem(json_get(status, "podIPs"), 0), "ip");
+    const char *ip = default_text(status, "podIP"),
+               *first = default_text(cJSON_GetArrayItem(json_get(status, "podIPs"), 0), "ip");
     if (*ip && strcmp(ip, first) != 0) {
         cJSON *item = cJSON_CreateObject();
         json_map_set_str(item, "ip", ip);
