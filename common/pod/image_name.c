@@ -4,18 +4,20 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 
-#define LOWER     "abcdefghijklmnopqrstuvwxyz"
-#define UPPER     "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define DIGITS    "0123456789"
+#define LOWER        "abcdefghijklmnopqrstuvwxyz"
+#define UPPER        "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define DIGITS       "0123456789"
 #define LONGEST_PATH 255
-#define LONGEST_TAG 128
+#define LONGEST_TAG  128
 
 /* Returns the end of names such as "a/b-c.d", or NULL if there is none. */
 static const char *skip_path(const char *p)
 {
     for (size_t n; (n = strspn(p, LOWER DIGITS));) {
         p += n;
-        size_t separator = *p == '-' ? strspn(p, "-") : text_after(p, "__") ? 2 : *p && strchr("._/", *p);
+        size_t separator = *p == '-'             ? strspn(p, "-")
+                           : text_after(p, "__") ? 2
+                                                 : *p && strchr("._/", *p);
         if (!separator)
             return p;
         p += separator;
@@ -47,7 +49,8 @@ static bool is_digest(const char *text)
 static bool image_name_is_valid(const char *image)
 {
     const char *path = skip_host(image), *end = skip_path(path);
-    if (!end || end - path > LONGEST_PATH || image + strspn(image, LOWER UPPER DIGITS ".-:[]/") < path)
+    if (!end || end - path > LONGEST_PATH ||
+        image + strspn(image, LOWER UPPER DIGITS ".-:[]/") < path)
         return false;
     if (*end == ':') {
         size_t tag = strspn(end + 1, LOWER UPPER DIGITS "_.-");

@@ -279,7 +279,8 @@ static void withhold_terminal_phase(const struct status_input *in, cJSON *status
 
 static bool was_created(const cJSON *status)
 {
-    return status && (!json_path(status, "state.waiting") || json_path(status, "lastState.terminated"));
+    return status &&
+           (!json_path(status, "state.waiting") || json_path(status, "lastState.terminated"));
 }
 
 static bool has_waiting(const cJSON *statuses)
@@ -373,11 +374,11 @@ static void add_conditions(const struct status_input *in, cJSON *status,
     const char *phase = json_str_or(status, "phase", "");
     bool done = strcmp(phase, "Succeeded") == 0, failed = strcmp(phase, "Failed") == 0;
     /* Kubernetes fails a pod that was deleted while Pending, but leaves its conditions alone. */
-    bool was_pending =
-        in->terminal && !in->end_phase && has_waiting(json_get(status, "containerStatuses")) &&
-        strcmp(status_phase(in->pod, json_get(status, "initContainerStatuses"),
-                            json_get(status, "containerStatuses"), false),
-               "Pending") == 0;
+    bool was_pending = in->terminal && !in->end_phase &&
+                       has_waiting(json_get(status, "containerStatuses")) &&
+                       strcmp(status_phase(in->pod, json_get(status, "initContainerStatuses"),
+                                           json_get(status, "containerStatuses"), false),
+                              "Pending") == 0;
     cleanup_buf struct buf incomplete = {0}, unready = {0};
     bool started = false;
     for (size_t i = 0; i < all->count && all->items[i].kind != CONTAINER_EPHEMERAL; i++) {

@@ -101,10 +101,11 @@ struct pod {
     atomic_bool cancel_pulls;
     int64_t terminating_since_ms; /* monotonic */
     int64_t grace_seconds;
-    int64_t sandbox_deadline_ms; /* monotonic: for the containers of a broken sandbox to exit; 0: none */
-    bool resources_released; /* no container, volume or control group is left */
-    bool settled;            /* its status is final: not computed again */
-    struct backoff retry;    /* volumes, sandbox: the last failure */
+    int64_t sandbox_deadline_ms; /* monotonic: for the containers of a broken sandbox to exit; 0:
+                                    none */
+    bool resources_released;     /* no container, volume or control group is left */
+    bool settled;                /* its status is final: not computed again */
+    struct backoff retry;        /* volumes, sandbox: the last failure */
     int64_t retry_failed_ms;
     bool network_waiting_told;
     struct policy_gate_pass policy_pass; /* for the current sandbox */
