@@ -37,7 +37,7 @@ def child_of(process):
 
 
 class Cluster(ControlPlane):
-    capacity = 16
+    capacity = 25
     at_once = {"skiff": 3, "kubernetes": 2}
     quiet = 3  # Kubernetes' kubelet lists the containers every second, and then syncs the pod
     patience = 12  # it retries a failed sync after 10 s

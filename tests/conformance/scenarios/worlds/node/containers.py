@@ -2,16 +2,17 @@
 import base64
 import json
 import subprocess
-import time
 
 import grpc
 
 from api import at
 from session import Player
 
+from .lag import Lag
+
 INSPECT = """id; hostname; pwd; umask; grep -E '^(Cap|NoNewPrivs|Seccomp:)' /proc/self/status; cat /etc/hosts /etc/resolv.conf
-stat -c '%n %a %u %g' /etc/hosts /dev/termination-log; env | sort; awk '$2 !~ "^/(proc|sys)/" {print $2, substr($4, 1, 2)}' /proc/mounts | sort"""
-SLOW_START = 20  # seconds for which a scenario waits for the kubelet's first word on a pod
+stat -c '%n %a %u %g' /etc/hosts /dev/termination-log; env | sort
+awk '$2 !~ "^/(proc|sys)/" {print $2, substr($4, 1, 2)}' /proc/mounts | sort"""
 
 
 def one_line(output):
@@ -20,22 +21,28 @@ def one_line(output):
 
 class Containers(Player):
     def set_up(self):
-        self.created = {}
         names = self.objects.names
         names.tokens[self.cluster.node_ip] = "<ip of the node>"
+        names.tokens[self.api.must("GET", "/api/v1/nodes/node")["metadata"]["uid"]] = "<uid of the node>"
         names.add(self.cluster.cgroup + "/", "/")
         names.add(str(self.cluster.directory), "<directory>")
 
     def notice(self, thing, is_deleted):
-        if thing["kind"] == "Pod":
-            self.created.setdefault(thing["metadata"]["uid"], time.monotonic())
-            if static_uid := at(thing, "metadata.annotations", {}).get("kubernetes.io/config.hash"):
-                self.objects.names.add(static_uid, "<hash>")
-                self.objects.flat.clear()
+        if static_uid := thing["kind"] == "Pod" and at(thing, "metadata.annotations", {}).get("kubernetes.io/config.hash"):
+            self.objects.names.add(static_uid, "<hash>")
+            self.objects.flat.clear()
 
-    def act(self):
-        return any(at(pod, "spec.nodeName") == "node" and not at(pod, "status.startTime") and pod["status"]["phase"] == "Pending"
-                   and time.monotonic() < self.created[pod["metadata"]["uid"]] + SLOW_START for pod in self.objects.of_kind("Pod"))
+    def adjust(self, thing):
+        if thing["kind"] != "Pod":
+            return
+        status = thing["status"]
+        for container in status.get("initContainerStatuses", []) + status.get("containerStatuses", []):
+            if at(container, "state.waiting.reason") == "CrashLoopBackOff":
+                container["state"] = container["lastState"]
+            if "terminated" in container["state"]:
+                container.pop("lastState", None)
+        if status.get("phase") in ("Succeeded", "Failed") and any("restart" in step for step in self.session.body["steps"]):
+            status.update(podIP=None, podIPs=None)
 
     def running(self, target, name=None):
         """The IDs of the running containers with this name, by default the first of each pod."""
@@ -49,7 +56,7 @@ class Containers(Player):
 
     def execute(self, container, script):
         try:
-            result = self.cluster.runtime.call("RuntimeService/ExecSync", container_id=container["id"], cmd=["sh", "-c", script], timeout=50)
+            result = self.cluster.runtime.call("RuntimeService/ExecSync", container_id=container["id"], cmd=["sh", "-c", script])
         except grpc.RpcError:
             return "failed"
         output = b"".join(base64.b64decode(result.get(stream, "")) for stream in ("stdout", "stderr"))
@@ -70,6 +77,7 @@ class Containers(Player):
             signal = {0: "SIGUSR1", 1: "SIGUSR2", 137: "SIGKILL"}[step.get("code", 137)]
             subprocess.run(["ctr", "-a", self.cluster.directory / "containerd.sock", "-n", "k8s.io", "task", "kill", "-s", signal,
                             container["pod_sandbox_id" if step.get("sandbox") else "id"]], check=False)
+            self.session.player(Lag).ended.add(container["id"])
         return len(containers)
 
     def step_on_node(self, step):

@@ -2,11 +2,13 @@
 
     Sandbox/POD          the last RunPodSandbox, and whether StopPodSandbox has followed
     Container/POD/NAME   the last CreateContainer, with the first StopContainer and the last UpdateContainerResources for that name
-    Pull/IMAGE           the last PullImage, and whether one is under way
+    Pull/IMAGE           the last PullImage
+    Pulls/waiting        the images whose pulls the registry stalls
 """
 import base64
 import collections
 import functools
+import json
 import os
 import subprocess
 import time
@@ -63,7 +65,8 @@ class Runtime(grpc.GenericRpcHandler):
         key = {"RunPodSandbox": f"Sandbox/{pod.get('name')}", "PullImage": f"Pull/{at(request, 'image.image')}",
                "CreateContainer": f"Container/{pod.get('name')}/{at(request, 'config.metadata.name')}"}.get(name)
         found = SESSION_ID.search(pod.get("namespace", ""))
-        owner = (found and found[0], key) if key else self.owners.get(request.get("container_id") or request["pod_sandbox_id"], (None, None))
+        subject = request.get("container_id") or request.get("pod_sandbox_id")
+        owner = (found and found[0], key) if key else self.owners.get(subject, (None, None))
         call = SimpleNamespace(name=name, request=request, owner=owner, key=owner[1], is_done=False, id=None)
         self.calls[owner[0]].append(call)
         return call
@@ -100,12 +103,16 @@ def container_config(config):
     mounts = {each["container_path"]: {**each, "container_path": None} for each in config.get("mounts", [])}
     security = at(config, "linux.security_context", {})
     security.update({key: " ".join(sorted(security[key])) for key in ("masked_paths", "readonly_paths") if key in security})
+    notes = config.get("annotations", {})
+    notes.update({key: json.loads(text) for key, text in notes.items() if key.endswith((".ports", ".preStopHandler"))})
+    if SESSION_ID.search(at(config, "image.user_specified_image", "")):
+        notes.pop("io.kubernetes.container.hash", None)
     return {**config, "envs": envs, "mounts": mounts}
 
 
 class Calls(Player):
     def set_up(self):
-        self.calls, self.seen, self.entries = self.cluster.runtime.calls[self.session.id], 0, {}
+        self.calls, self.seen, self.entries, self.stalled = self.cluster.runtime.calls[self.session.id], 0, {}, set()
 
     def is_working(self, call):
         if call.name == "PullImage":
@@ -128,15 +135,22 @@ class Calls(Player):
             elif call.name == "CreateContainer":
                 entry["config"] = container_config(request["config"])
             elif call.name == "StopContainer":
-                entry.setdefault("stopTimeout", int(request.get("timeout", 0)))
+                has_hook = "io.kubernetes.container.preStopHandler" in at(entry, "config.annotations", {})
+                entry.setdefault("stopTimeout", "what preStop has left" if has_hook else int(request.get("timeout", 0)))
             elif call.name == "UpdateContainerResources":
                 entry["update"] = request.get("linux")
             elif call.name == "PullImage":
                 entry.update(image=request["image"], auth=request.get("auth"))
-        for call in list(self.calls):
-            if call.name == "PullImage" and call.key in self.entries:
-                self.entries[call.key]["waiting"] = not call.is_done and not self.is_working(call)
-        return self.entries
+        waiting = [call for call in self.calls[:self.seen] if call.name == "PullImage" and not call.is_done and not self.is_working(call)]
+        stalled = {at(call.request, "sandbox_config.metadata.name") for call in waiting}
+        if stalled != self.stalled:
+            self.stalled = stalled
+            self.objects.flat.clear()
+        return {**self.entries, "Pulls/waiting": {call.request["image"]["image"]: True for call in waiting} or None}
+
+    def adjust(self, thing):
+        if thing["kind"] == "Pod" and thing["metadata"]["name"] in self.stalled:
+            thing["status"] = {}
 
 
 PLAYER = Calls
