@@ -4,6 +4,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/trace/span_step.h"
 #include "common/base/timefmt.h"
 #include "kubelet/files/atomic.h"
@@ -31,7 +32,9 @@
 static void create_fails(struct pod *p, const struct kube_object *o, struct pod_container_state *s, const char *reason,
                          const struct error *failure)
 {
-    const char *message = error_message(failure);
+    const char *message = error_message(failure), *description = strstr(message, " desc = ");
+    if (description && text_after(message, "rpc error: ")) /* Kubernetes shows the runtime's own words */
+        message = description + strlen(" desc = ");
     cleanup_free char *outcome = mem_printf("could not start container %s: %s", s->name, reason);
     step_fail(outcome); /* the message may quote the container's environment */
     pthread_mutex_lock(&p->lock);
