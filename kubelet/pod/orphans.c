@@ -3,8 +3,9 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/json/json.h"
 
-enum { GRACE_SECONDS_MAX = 30, RETRY_MS = 1000 };
+enum { STATIC_GRACE_SECONDS_MAX = 30, FORCED_GRACE_SECONDS = 2, RETRY_MS = 1000 };
 
 struct orphan {
     struct kubelet *kubelet;
@@ -12,18 +13,41 @@ struct orphan {
     struct pod *successor; /* or NULL */
 };
 
-static bool remove_from_runtime(const struct cri *cri, const char *uid, struct error **err)
+/* The API's UIDs have dashes. */
+static bool is_static_uid(const char *uid)
 {
+    return !strchr(uid, '-');
+}
+
+/* A pod of the API has left it only if it was deleted by force. */
+static void stop_container(struct kubelet *k, const struct runtime_container *container)
+{
+    int64_t grace =
+        is_static_uid(container->pod_uid) ? container->grace_seconds : FORCED_GRACE_SECONDS;
+    if (container->pod_name && container->pod_namespace) {
+        cleanup_json cJSON *pod = cJSON_CreateObject();
+        json_set_str(pod, "apiVersion", "v1");
+        json_set_str(pod, "kind", "Pod");
+        json_set_str(pod, "metadata.name", container->pod_name);
+        json_set_str(pod, "metadata.namespace", container->pod_namespace);
+        json_set_str(pod, "metadata.uid", container->pod_uid);
+        kubelet_event(k, pod, NULL, "Normal", "Killing", "Stopping container %s", container->name);
+    }
+    cri_stop_container(&k->cri, container->id,
+                       grace < STATIC_GRACE_SECONDS_MAX ? grace : STATIC_GRACE_SECONDS_MAX, NULL);
+}
+
+static bool remove_from_runtime(struct kubelet *k, const char *uid, struct error **err)
+{
+    const struct cri *cri = &k->cri;
     cleanup_runtime_sandboxes struct runtime_sandboxes sandboxes = {0};
     cleanup_runtime_containers struct runtime_containers containers = {0};
     bool ok = cri_list_sandboxes(cri, uid, &sandboxes, err) &&
               cri_list_containers(cri, uid, &containers, err);
     for (size_t i = 0; ok && i < containers.count; i++) {
         const struct runtime_container *container = &containers.items[i];
-        int64_t grace = container->grace_seconds;
         if (container->state == CONTAINER_RUNNING)
-            cri_stop_container(cri, container->id,
-                               grace < GRACE_SECONDS_MAX ? grace : GRACE_SECONDS_MAX, NULL);
+            stop_container(k, container);
         ok = cri_remove_container(cri, container->id, err);
     }
     for (size_t i = 0; ok && i < sandboxes.count; i++)
@@ -39,7 +63,7 @@ static void end_orphan(void *arg)
     cleanup_pod struct pod *successor = orphan->successor;
     cleanup_pod struct pod *known = pods_find_uid(orphan->kubelet, uid); /* it may have arrived */
     cleanup_error struct error *err = NULL;
-    if (!known && remove_from_runtime(&orphan->kubelet->cri, uid, &err))
+    if (!known && remove_from_runtime(orphan->kubelet, uid, &err))
         log_info("Removed a pod that is not in the API any more", "uid", uid);
     else if (err)
         log_warn("Could not remove a pod that is not in the API any more", "uid", uid, "err",
@@ -69,8 +93,7 @@ bool orphan_blocks_static_pod(struct pod *pod, const struct kube_object *object)
     }
     for (size_t i = 0; i < containers.count; i++) {
         const struct runtime_container *other = &containers.items[i];
-        /* The API's UIDs have dashes. */
-        bool is_static = other->pod_name && other->pod_namespace && !strchr(other->pod_uid, '-');
+        bool is_static = other->pod_name && other->pod_namespace && is_static_uid(other->pod_uid);
         if (is_static && other->state == CONTAINER_RUNNING &&
             !same_text(other->pod_uid, pod->uid) && same_text(other->pod_name, object->name) &&
             same_text(other->pod_namespace, object->ns)) {
