@@ -470,6 +470,16 @@ static void add_ips(cJSON *status, const char *single, const char *plural, const
     }
 }
 
+static void insert_by_name(cJSON *statuses, cJSON *status)
+{
+    int index = 0;
+    const cJSON *other;
+    cJSON_ArrayForEach (other, statuses) {
+        index += strcmp(json_str_or(other, "name", ""), json_str_or(status, "name", "")) <= 0;
+    }
+    json_array_insert(statuses, index, status);
+}
+
 cJSON *status_compute(const struct status_input *in)
 {
     cJSON *status = cJSON_CreateObject();
@@ -498,11 +508,11 @@ cJSON *status_compute(const struct status_input *in)
         cJSON *s = container_status(in, &all.items[i], json_get(in->old_status, field));
         shorten_messages(s, all.count);
         if (all.items[i].kind == CONTAINER_MAIN) {
-            cJSON_AddItemToArray(statuses, s);
+            insert_by_name(statuses, s);
             continue;
         }
         if (all.items[i].kind == CONTAINER_EPHEMERAL) {
-            cJSON_AddItemToArray(json_ensure_array(status, "ephemeralContainerStatuses"), s);
+            insert_by_name(json_ensure_array(status, "ephemeralContainerStatuses"), s);
             continue;
         }
         has_init = true;
