@@ -398,7 +398,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     const char *target_name = json_str(spec, "targetContainerName");
     const struct runtime_container *target =
         target_name && *target_name ? pod_instance(p, target_name, sandbox->id) : NULL;
-    cleanup_free char *target_id = target && target->state == CONTAINER_RUNNING ? mem_strdup(target->id) : NULL;
+    cleanup_free char *target_id = target ? mem_strdup(target->id) : NULL;
     /* Created, but we died before it was started: its number is free. One of an earlier sandbox may have run when the node lost its power. */
     const struct runtime_container *leftover = pod_instance(p, s->name, sandbox->id);
     cleanup_free char *unstarted =
