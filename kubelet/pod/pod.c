@@ -196,8 +196,11 @@ struct runtime_container *pod_instance(struct pod *p, const char *name, const ch
 
 const cJSON *pod_reported_status(const struct pod *p, const struct kube_object *o)
 {
-    const struct kube_object *shown = p->is_static ? p->mirror : o;
-    return shown ? json_get(shown->json, "status") : NULL;
+    if (!p->is_static)
+        return json_get(o->json, "status");
+    /* The mirror may still be that of the manifest's former content. */
+    const char *of = p->mirror ? json_map_str(json_path(p->mirror->json, "metadata.annotations"), "kubernetes.io/config.mirror") : NULL;
+    return of && strcmp(of, p->uid) == 0 ? json_get(p->mirror->json, "status") : NULL;
 }
 
 const char *pod_ips(const struct pod *p)

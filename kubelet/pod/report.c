@@ -140,7 +140,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
 {
     pthread_mutex_lock(&p->lock);
     const struct kube_object *shown = p->is_static ? p->mirror : o; /* how the API shows it */
-    const cJSON *api_status = shown ? json_get(shown->json, "status") : NULL;
+    const cJSON *api_status = pod_reported_status(p, o);
     if (!p->settled) {
         const struct runtime_sandbox *sandbox = pod_current_sandbox(p);
         cleanup_free struct container_progress *progress = list_progress(p);
