@@ -134,7 +134,7 @@ static bool write_payload_file(const char *dir, const struct payload_file *f, lo
     }
     unsigned mode = f->mode;
     if (gid >= 0)
-        mode |= (mode & 0400) >> 3 | 0040; /* the group may read what was made for it */
+        mode |= 0440; /* the group may read what was made for it */
     if (fd < 0 || done != f->len || fchmod(fd, mode) != 0 ||
         ((gid >= 0 || f->owner) && fchown(fd, f->owner ? f->owner : (uid_t)-1, (gid_t)gid) != 0)) {
         error_set_errno(err, errno, "write %s", path);
@@ -211,7 +211,7 @@ bool atomic_write(const char *dir, const struct payload *p, long gid, bool *chan
     size_t len = strftime(name, sizeof(name), "..%Y_%m_%d_%H_%M_%S.", &tm);
     snprintf(name + len, sizeof(name) - len, "%09ld", now.tv_nsec);
     cleanup_free char *fresh = mem_printf("%s/%s", dir, name);
-    if (mkdir(fresh, 0755) != 0 || chmod(fresh, 0755) != 0) {
+    if (mkdir(fresh, 0755) != 0 || chmod(fresh, gid >= 0 ? S_ISGID | 0755 : 0755) != 0) {
         error_set_errno(err, errno, "mkdir %s", fresh);
         return false;
     }

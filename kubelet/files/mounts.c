@@ -133,10 +133,12 @@ bool mount_tmpfs(const char *dir, int64_t size, struct error **err)
 {
     if (is_mount_point(dir))
         return true;
-    char options[64] = "";
-    if (size > 0)
-        snprintf(options, sizeof(options), "size=%lld", (long long)size);
-    if (mount("tmpfs", dir, "tmpfs", 0, options) != 0) {
+    cleanup_free char *options =
+        size > 0 ? mem_printf("size=%lld", (long long)size) : mem_strdup("");
+    /* Keeps secrets off the swap device. It needs Linux 6.4, and the host's user namespace. */
+    cleanup_free char *without_swap = mem_printf("noswap,%s", options);
+    if (mount("tmpfs", dir, "tmpfs", 0, without_swap) != 0 &&
+        mount("tmpfs", dir, "tmpfs", 0, options) != 0) {
         error_set_errno(err, errno, "mount tmpfs on %s", dir);
         return false;
     }

@@ -1,31 +1,19 @@
 /* configMap, secret, downwardAPI and projected volumes: files that the kubelet collects
  * (payload.c), writes and keeps up to date. All but ConfigMaps are kept in memory, so that secrets
  * never reach a disk. */
-#include <errno.h>
-#include <sys/stat.h>
-#include <unistd.h>
-#include "common/base/buf.h"
 #include "common/json/json.h"
-#include "kubelet/files/mounts.h"
+#include "kubelet/files/atomic.h"
 #include "kubelet/volume/payload.h"
 #include "kubelet/volume/type.h"
-
-enum medium { ON_DISK, IN_MEMORY };
+#include "kubelet/volume/volume.h"
 
 static bool write_content(const struct pod_volume *v, payload_collector *collect,
-                          enum medium medium, struct error **err)
+                          const char *medium, struct error **err)
 {
     cleanup_payload struct payload files = {0};
-    if (!collect(v, &files, err) || !make_directories(v->dir, 0755, err))
-        return false;
-    if (medium == IN_MEMORY && !mount_tmpfs(v->dir, 0, err))
-        return false;
-    int64_t gid = json_int(v->pod, "spec.securityContext.fsGroup", -1);
-    if (gid >= 0 && (chown(v->dir, (uid_t)-1, (gid_t)gid) != 0 || chmod(v->dir, 02775) != 0)) {
-        error_set_errno(err, errno, "set group of %s", v->dir);
-        return false;
-    }
-    return atomic_write(v->dir, &files, (long)gid, NULL, err);
+    return collect(v, &files, err) && empty_dir_create(v, medium, 0, err) &&
+           atomic_write(v->dir, &files, (long)json_int(v->pod, "spec.securityContext.fsGroup", -1),
+                        NULL, err);
 }
 
 static const char *config_map_references(const cJSON *volume)
@@ -36,7 +24,7 @@ static const char *config_map_references(const cJSON *volume)
 
 static bool setup_config_map(const struct pod_volume *v, struct error **err)
 {
-    return write_content(v, payload_of_config_map, ON_DISK, err);
+    return write_content(v, payload_of_config_map, "", err);
 }
 
 const struct volume_type config_map_volume_type = {
@@ -57,7 +45,7 @@ static const char *secret_references(const cJSON *volume)
 
 static bool setup_secret(const struct pod_volume *v, struct error **err)
 {
-    return write_content(v, payload_of_secret, IN_MEMORY, err);
+    return write_content(v, payload_of_secret, "Memory", err);
 }
 
 const struct volume_type secret_volume_type = {
@@ -72,7 +60,7 @@ const struct volume_type secret_volume_type = {
 
 static bool setup_downward_api(const struct pod_volume *v, struct error **err)
 {
-    return write_content(v, payload_of_downward_api, IN_MEMORY, err);
+    return write_content(v, payload_of_downward_api, "Memory", err);
 }
 
 const struct volume_type downward_api_volume_type = {
@@ -95,7 +83,7 @@ static const char *projected_references(const cJSON *volume)
 
 static bool setup_projected(const struct pod_volume *v, struct error **err)
 {
-    return write_content(v, payload_of_projected, IN_MEMORY, err);
+    return write_content(v, payload_of_projected, "Memory", err);
 }
 
 const struct volume_type projected_volume_type = {

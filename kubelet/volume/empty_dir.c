@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "common/api/quantity.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/json/json.h"
 #include "kubelet/files/mounts.h"
 #include "kubelet/volume/type.h"
@@ -70,12 +71,11 @@ static bool mount_huge_pages(const char *dir, const cJSON *pod, const char *medi
 
 /* A tmpfs counts as the pod's memory, so the pod's limit and the node's allocatable memory bound
  * its size too. Returns bytes, or 0 if no bound is known. */
-static int64_t size_in_memory(const struct downward_source *downward, const cJSON *empty_dir)
+static int64_t size_in_memory(const struct downward_source *downward, int64_t size_limit)
 {
     struct pod_resources r;
     pod_effective_resources(downward->pod, &r);
-    const int64_t bounds[] = {downward->allocatable_memory, r.memory_limit,
-                              quantity_text_value(json_str(empty_dir, "sizeLimit"))};
+    const int64_t bounds[] = {downward->allocatable_memory, r.memory_limit, size_limit};
     int64_t size = 0;
     for (size_t i = 0; i < ARRAY_LEN(bounds); i++)
         if (bounds[i] > 0 && (!size || bounds[i] < size))
@@ -83,32 +83,36 @@ static int64_t size_in_memory(const struct downward_source *downward, const cJSO
     return size;
 }
 
-static bool setup_empty_dir(const struct pod_volume *v, struct error **err)
+bool empty_dir_create(const struct pod_volume *v, const char *medium, int64_t size_limit,
+                      struct error **err)
 {
     const char *dir = v->dir;
-    const cJSON *pod = v->pod, *source = json_get(v->resolved, "emptyDir");
+    bool is_tmpfs = same_text(medium, "Memory"),
+         is_huge = same_text(medium, "HugePages") || text_after(medium, "HugePages-");
+    if (*medium && !is_tmpfs && !is_huge) {
+        error_setf(err, "unknown storage medium \"%s\"", medium);
+        return false;
+    }
     if (v->is_starting)
         rmdir(dir); /* if it is empty, an earlier attempt may not have set its permissions */
-    bool fresh = access(dir, F_OK) != 0;
-    if (!make_directories(dir, 0777, err))
-        return false;
-    if (strcmp(json_str_or(source, "medium", ""), "Memory") == 0) {
-        fresh = fresh || !is_mount_point(dir);
-        if (!mount_tmpfs(dir, size_in_memory(v->downward, source), err))
-            return false;
-    } else if (strncmp(json_str_or(source, "medium", ""), "HugePages", 9) == 0) {
-        fresh = fresh || !is_mount_point(dir);
-        if (!mount_huge_pages(dir, pod, json_str(source, "medium"), err))
-            return false;
-    }
-    if (!fresh)
+    if (*medium ? is_mount_point(dir) : access(dir, F_OK) == 0)
         return true;
-    if (chmod(dir, 0777) != 0) {
+    if (!make_directories(dir, 0777, err) ||
+        (is_tmpfs && !mount_tmpfs(dir, size_in_memory(v->downward, size_limit), err)) ||
+        (is_huge && !mount_huge_pages(dir, v->pod, medium, err)))
+        return false;
+    if (chmod(dir, is_tmpfs ? S_ISVTX | 0777 : 0777) != 0) {
         error_set_errno(err, errno, "chmod %s", dir);
         return false;
     }
-    int64_t gid = json_int(pod, "spec.securityContext.fsGroup", -1);
+    int64_t gid = json_int(v->pod, "spec.securityContext.fsGroup", -1);
     return gid < 0 || apply_fs_group(dir, gid, err);
+}
+
+static bool setup_empty_dir(const struct pod_volume *v, struct error **err)
+{
+    return empty_dir_create(v, json_str_or(v->resolved, "emptyDir.medium", ""),
+                            quantity_text_value(json_str(v->resolved, "emptyDir.sizeLimit")), err);
 }
 
 const struct volume_type empty_dir_volume_type = {

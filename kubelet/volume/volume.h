@@ -79,6 +79,10 @@ void local_path_collect(const struct volume_node *n);
 /* disks_check() and disks_remember() with the kubelet's record. */
 bool volume_check_disk(const struct volume_node *n, const char *path, struct error **err);
 void volume_remember_disk(const struct volume_node *n, const char *path);
+/* Creates v->dir on an emptyDir's medium and applies fsGroup, unless it exists. size_limit is in
+ * bytes, or 0. */
+bool empty_dir_create(const struct pod_volume *v, const char *medium, int64_t size_limit,
+                      struct error **err);
 /* The mount option of an emptyDir whose medium is huge pages, caller frees; NULL: the pod does not
  * ask for such pages. */
 char *volume_huge_page_option(const cJSON *pod, const char *medium, struct error **err);
