@@ -38,10 +38,16 @@ bool payload_add(struct payload *p, const char *path, const void *data, size_t l
 bool payload_add_owned(struct payload *p, const char *path, const void *data, size_t len, unsigned mode, unsigned owner,
                        struct error **err)
 {
-    if (!path_is_safe(path)) {
+    cleanup_buf struct buf clean = {0}; /* "./a//b" is "a/b" */
+    cleanup_free char *copy = mem_strdup(path);
+    for (char *rest = copy, *name; (name = strsep(&rest, "/"));)
+        if (*name && strcmp(name, ".") != 0)
+            buf_printf(&clean, "%s%s", clean.len ? "/" : "", name);
+    if (*path == '/' || !path_is_safe(buf_str(&clean))) {
         error_setf(err, "invalid path: %s", path);
         return false;
     }
+    path = clean.data;
     struct payload_file *f = NULL;
     for (size_t i = 0; i < p->count; i++)
         if (strcmp(p->items[i].path, path) == 0)
