@@ -5,10 +5,8 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/openat2.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 #include "common/base/arena.h"
 #include "common/base/buf.h"
@@ -16,6 +14,7 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/linux/child.h"
+#include "kubelet/files/beneath.h"
 
 #define PLAIN_TEXT         "text/plain; charset=utf-8"
 #define LETTERS_AND_DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
@@ -71,9 +70,7 @@ static int open_log(const char *path)
 {
     path += strspn(path, "/");
     cleanup_close int root = open("/var/log", O_PATH | O_DIRECTORY | O_CLOEXEC);
-    struct open_how how = {.flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY,
-                           .resolve = RESOLVE_BENEATH};
-    return (int)syscall(SYS_openat2, root, *path ? path : ".", &how, sizeof how);
+    return open_beneath(root, *path ? path : ".", O_RDONLY | O_NONBLOCK | O_NOCTTY);
 }
 
 static void send_path(struct httpd_request *r, const char *path)

@@ -3,34 +3,25 @@
  * only we write to. */
 #include "common/base/mem.h"
 #include "kubelet/files/atomic.h"
+#include "kubelet/files/beneath.h"
 #include "kubelet/volume/volume.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/openat2.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
-static int open_beneath(int dir, const char *path)
-{
-    struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};
-    return (int)syscall(SYS_openat2, dir, path, &how, sizeof(how));
-}
-
-/* A new directory is the volume's group's, with the volume's permissions: who may write there may write here. */
+/* A new directory has the volume's permissions, and its group if the volume is setgid. */
 static bool make_like(int volume, int parent, const char *name)
 {
     struct stat st;
     if (fstat(volume, &st) != 0 || (mkdirat(parent, name, 0700) != 0 && errno != EEXIST))
         return false;
-    cleanup_close int fd = open_beneath(parent, name); /* what a container puts in its place meanwhile is changed, not what that leads to */
+    cleanup_close int fd = openat(parent, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC); /* a container may have replaced it */
     char made[64];
     snprintf(made, sizeof(made), "/proc/self/fd/%d", fd);
-    /* An NFS server may map root to another user, who cannot choose the group. */
-    return fd >= 0 && (chown(made, (uid_t)-1, st.st_gid) == 0 || errno == EPERM || errno == EINVAL) &&
-           chmod(made, st.st_mode & 07777) == 0;
+    return fd >= 0 && chmod(made, st.st_mode & 07777) == 0;
 }
 
 /* Makes the directories of path that are missing, one by one beneath the volume. */
@@ -43,11 +34,11 @@ static bool make_beneath(int volume, const char *path, struct error **err)
         bool last = !*p;
         *p = '\0';
         if (*partial) {
-            cleanup_close int fd = open_beneath(volume, partial);
+            cleanup_close int fd = open_beneath(volume, partial, O_PATH);
             if (fd < 0 && errno == ENOENT) {
                 char *slash = strrchr(partial, '/');
                 cleanup_free char *parent = slash ? mem_strndup(partial, (size_t)(slash - partial)) : mem_strdup(".");
-                cleanup_close int parent_fd = open_beneath(volume, parent);
+                cleanup_close int parent_fd = open_beneath(volume, parent, O_PATH);
                 if (parent_fd < 0 || !make_like(volume, parent_fd, slash ? slash + 1 : partial)) {
                     error_set_errno(err, errno, "mkdir %s", partial);
                     return false;
@@ -78,19 +69,27 @@ char *subpath_bind(const char *volume_dir, const char *subpath, const char *targ
                    struct error **err)
 {
     if (*subpath == '/' || leads_up(subpath)) {
-        error_setf(err, "must not contain '..': %s", subpath);
+        error_set(err, 0, SUBPATH_INVALID, *subpath == '/' ? "error SubPath `%s` must not be an absolute path"
+                                                           : "unable to provision SubPath `%s`: must not contain '..'", subpath);
         return NULL;
     }
     cleanup_close int volume = open(volume_dir, O_PATH | O_CLOEXEC | (volume_is_file ? 0 : O_DIRECTORY));
+    if (volume < 0 && errno == ENOENT) { /* a hostPath without a type */
+        error_set(err, 0, SUBPATH_INVALID, "stat %s: no such file or directory", volume_dir);
+        return NULL;
+    }
     if (volume < 0) {
         error_set_errno(err, errno, "open %s", volume_dir);
         return NULL;
     }
-    cleanup_close int found = open_beneath(volume, subpath);
+    cleanup_close int found = open_beneath(volume, subpath, O_PATH);
     if (found < 0 && errno == ENOENT) {
-        if (!make_beneath(volume, subpath, err))
+        if (!make_beneath(volume, subpath, err)) {
+            if (err)
+                error_set_reason(*err, SUBPATH_NOT_CREATED);
             return NULL;
-        found = open_beneath(volume, subpath);
+        }
+        found = open_beneath(volume, subpath, O_PATH);
     }
     struct stat st;
     if (found < 0 || fstat(found, &st) != 0) {

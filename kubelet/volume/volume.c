@@ -214,6 +214,19 @@ static bool add_devices(const struct volume_node *n, const cJSON *pod, const cJS
     return true;
 }
 
+/* The cause goes only to the log, because it tells the pod's owner about the node's files. */
+static void report_subpath_failure(const cJSON *pod, const char *volume, const char *container, const struct error *failure,
+                                   struct error **err)
+{
+    log_warn("Could not prepare a subPath", "pod", json_str_or(pod, "metadata.name", ""), "volume", volume, "err",
+             error_message(failure));
+    if (error_is(failure, SUBPATH_INVALID))
+        error_setf(err, "%s", error_message(failure));
+    else
+        error_setf(err, "failed to %s for volumeMount \"%s\" of container \"%s\"",
+                   error_is(failure, SUBPATH_NOT_CREATED) ? "create subPath directory" : "prepare subPath", volume, container);
+}
+
 bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *container, const struct env_list *env,
                     struct translate_mounts *out, struct error **err)
 {
@@ -254,8 +267,7 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
             cleanup_error struct error *failure = NULL;
             cleanup_free char *bound = subpath_bind(host, subpath, target, false, &failure);
             if (!bound) {
-                error_setf(err, "failed to prepare subPath for volumeMount \"%s\" of container \"%s\": %s", name,
-                           container_name, error_message(failure));
+                report_subpath_failure(pod, name, container_name, failure, err);
                 return false;
             }
             free(host);

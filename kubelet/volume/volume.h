@@ -87,7 +87,9 @@ bool empty_dir_create(const struct pod_volume *v, const char *medium, int64_t si
  * ask for such pages. */
 char *volume_huge_page_option(const cJSON *pod, const char *medium, struct error **err);
 /* Binds <volume>/<subpath>, which must stay inside of the volume, to a path that is safe to hand to
- * the runtime (caller frees). */
+ * the runtime (caller frees). An error may have one of these reasons. */
+#define SUBPATH_INVALID     "Invalid"
+#define SUBPATH_NOT_CREATED "NotCreated"
 char *subpath_bind(const char *volume_dir, const char *subpath, const char *target,
                    bool volume_is_file, struct error **err);
 /* Makes the directories and files at which mounts lie inside those that are of_api. */

@@ -349,6 +349,12 @@ START_TEST(subpaths)
     ck_assert_int_eq(stat(target, &st), 0);
     ck_assert_int_eq(st.st_mode & 07777, 02770);
     ck_assert_int_eq(st.st_gid, 4242);
+    /* An absolute link may stay inside. */
+    cleanup_free char *absolute = mem_printf("%s/absolute", volume);
+    ck_assert_int_eq(symlink(file, absolute), 0);
+    cleanup_free char *four = subpath_bind(volume, "absolute", target, false, &err);
+    ck_assert_msg(four != NULL, "%s", error_message(err));
+    expect_file(root, "t/0", "in");
     /* No way out. */
     cleanup_free char *evil = mem_printf("%s/evil", volume), *up = mem_printf("%s/up", volume);
     ck_assert_int_eq(symlink(root, evil), 0);
