@@ -46,8 +46,9 @@ static bool check_node_status(struct csi *c, const char *driver, const char *han
         return false;
     cleanup_free char *name = volume_unique_name(driver, handle);
     if (!json_has_str(json_path(node, "status.volumesInUse"), name)) {
-        error_setf(
-            err,
+        csi_in_use_changed(c);
+        error_set(
+            err, 0, CSI_NOT_ATTACHED,
             "volume %s has not been added to the list of VolumesInUse in the node's volume status",
             name);
         return false;
@@ -56,7 +57,8 @@ static bool check_node_status(struct csi *c, const char *driver, const char *han
     cJSON_ArrayForEach (attached, json_path(node, "status.volumesAttached"))
         if (strcmp(json_str_or(attached, "name", ""), name) == 0)
             return true;
-    error_setf(err, "volume %s is not attached according to the node's status", name);
+    error_set(err, 0, CSI_NOT_ATTACHED, "volume %s is not attached according to the node's status",
+              name);
     return false;
 }
 

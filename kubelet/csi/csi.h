@@ -84,7 +84,9 @@ bool csi_about_driver(struct csi *c, const char *driver, int64_t max_age_ms,
                       struct kube_object **out, struct error **err);
 /* A Secret's keys, decoded; {} without a reference. NULL: it cannot be had. ns: unless it says. */
 cJSON *csi_secrets(struct csi *c, const cJSON *ref, const char *ns, struct error **err);
-/* Has the cluster's controller attached the volume to this node? *context: what it says of it. */
+/* Has the cluster's controller attached the volume to this node? *context: what it says of it.
+ * While that is to come, the error has this reason. */
+#define CSI_NOT_ATTACHED "NotAttached"
 bool csi_attached(struct csi *c, const char *driver, const char *handle, cJSON **context,
                   struct error **err);
 /* The volume's attributes, and of the pod what the CSIDriver (about, may be NULL) asks for. Tokens

@@ -530,7 +530,8 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
         step_phase("volumes", NULL, began_us, mounted ? NULL : "FailedMount"); /* a driver may quote its secrets */
     if (!mounted) {
         step_fail("could not mount the volumes");
-        kubelet_event(k, o->json, NULL, "Warning", "FailedMount", "%s", error_message(failure));
+        if (*failure->reason)
+            kubelet_event(k, o->json, NULL, "Warning", failure->reason, "%s", error_message(failure));
         if (!running) {
             retry_later(p);
             return;

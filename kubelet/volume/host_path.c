@@ -53,7 +53,8 @@ static bool check_host_path(const cJSON *volume, struct error **err)
 static bool setup_host_path(const struct pod_volume *v, struct error **err)
 {
     const char *path = json_str_or(v->resolved, "hostPath.path", "");
-    if (!volume_check_disk(v->node, path, err) || !check_host_path(v->resolved, err))
+    if (!volume_check_disk(v->node, path, err) ||
+        (v->is_starting && !check_host_path(v->resolved, err)))
         return false;
     /* A pod with an inline hostPath may be the one that mounts a disk there after each boot. */
     if (json_str(v->resolved, VOLUME_PV))

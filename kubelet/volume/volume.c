@@ -131,10 +131,15 @@ static bool link_device(const struct pod_volume *v, struct error **err)
         return false;
     if (v->is_starting)
         unlink(link); /* the PersistentVolume may have been replaced */
-    if (symlink(device, link) == 0 || errno == EEXIST)
-        return true;
-    error_set_errno(err, errno, "create %s", link);
-    return false;
+    if (symlink(device, link) != 0 && errno != EEXIST) {
+        error_set_errno(err, errno, "create %s", link);
+        return false;
+    }
+    cleanup_free char *message = mem_printf("MapVolume.MapPodDevice succeeded for volume \"%s\" volumeMapPath \"%s\"",
+                                            json_str_or(v->resolved, VOLUME_PV, ""), parent);
+    if (v->is_starting)
+        v->node->api->event(v->node->api->userdata, v->pod, NULL, "Normal", "SuccessfulMountVolume", message);
+    return true;
 }
 
 bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward, int64_t max_age_ms,
@@ -143,19 +148,22 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
     const cJSON *pod = downward->pod, *v;
     int64_t began_ms = time_monotonic_ms(); /* what was fetched since then serves all of the pod's volumes */
     cleanup_free char *pod_dir = volumes_pod_dir(n, json_str_or(pod, "metadata.uid", ""));
-    if (!make_directories(pod_dir, 0750, err))
+    if (!make_directories(pod_dir, 0750, err)) {
+        if (err)
+            error_set_reason(*err, "FailedMount");
         return false;
-    bool all_ok = true; /* after a failure, tokens and other content must still be renewed */
+    }
+    struct error *first = NULL; /* a failure does not hold the other volumes back */
     cJSON_ArrayForEach(v, json_path(pod, "spec.volumes"))
     {
         const char *name = json_str_or(v, "name", "");
         const struct volume_type *declared = volume_type_of(v);
         bool is_set_up_elsewhere = declared->plugin && !declared->setup;
-        if (is_set_up_elsewhere || !is_used(pod, v) || (!all_ok && !max_age_ms))
+        if (is_set_up_elsewhere || !is_used(pod, v))
             continue;
         int64_t began_us = time_monotonic_us();
         cleanup_error struct error *failure = NULL;
-        bool ok = false;
+        bool ok = false, is_device = false;
         struct pod_volume subject = {.node = n, .pod = pod, .declared = v, .downward = downward, .is_starting = !max_age_ms};
         cleanup_json cJSON *volume = volume_resolve_for_setup(&subject, &failure);
         const struct volume_type *type = volume_type_of(volume);
@@ -165,18 +173,23 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
             cleanup_free char *dir = volume_directory(n, pod, volume);
             subject.resolved = volume;
             subject.dir = dir;
+            is_device = json_bool(volume, VOLUME_BLOCK, false);
             subject.max_age_ms = max_age_ms + time_monotonic_ms() - began_ms + 1;
             ok = type->setup(&subject, &failure) && link_device(&subject, &failure) && volume_save_resolved(&subject, &failure);
         }
         cleanup_free char *plugin = plugin_label(volume);
-        kubelet_metrics_volume("volume_mount", plugin, ok, began_us);
-        if (!ok && all_ok) {
-            error_set(err, failure ? failure->code : 0, "", "%s failed for volume \"%s\" : %s",
-                      volume && json_bool(volume, VOLUME_BLOCK, false) ? "MapVolume.SetUpDevice" : "MountVolume.SetUp", name,
+        bool is_waiting = error_is(failure, CSI_NOT_ATTACHED);
+        if (!is_waiting)
+            kubelet_metrics_volume("volume_mount", plugin, ok, began_us);
+        if (!ok && (!first || !*first->reason)) {
+            error_cleanup(&first);
+            error_set(&first, failure ? failure->code : 0, is_waiting ? "" : is_device ? "FailedMapVolume" : "FailedMount",
+                      "%s failed for volume \"%s\" : %s", is_device ? "MapVolume.SetUpDevice" : "MountVolume.SetUp", name,
                       error_message(failure));
-            all_ok = false;
         }
     }
+    bool all_ok = !first;
+    error_move(err, first);
     return all_ok;
 }
 

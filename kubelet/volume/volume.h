@@ -24,7 +24,8 @@ struct volume_node {
 };
 /* Sets up what is missing, but for images, and brings configMap, secret, downwardAPI and projected
  * volumes up to date (objects at most max_age_ms old when it is called; 0 for a pod that has no
- * running sandbox). On failure the message is that of Kubernetes' FailedMount event. */
+ * running sandbox). An error has the reason and message of the Event to record. Its reason is empty
+ * if the pod only waits for an attachment. */
 bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward,
                     int64_t max_age_ms, struct error **err);
 /* Calls count for each volume that a container uses. present: its directory exists. */

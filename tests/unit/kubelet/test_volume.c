@@ -253,9 +253,9 @@ START_TEST(volumes)
         struct downward_source of_bad = {.pod = bad};
         cleanup_error struct error *why = NULL;
         ck_assert_int_eq(unlink(moded), 0);
-        ck_assert(!volumes_ensure(&n, &of_bad, 1, &why));
+        ck_assert(!volumes_ensure(&n, &of_bad, i % 2 ? 0 : 1, &why)); /* starting, or running */
         ck_assert_str_eq(why->message, failing[i][1]);
-        expect_file(pods, "kubernetes.io~configmap/one/x/y", "blue"); /* a running pod's later volumes are still renewed */
+        expect_file(pods, "kubernetes.io~configmap/one/x/y", "blue"); /* later volumes are still renewed */
     }
     ck_assert(volumes_teardown(&n, "u", &err));
     ck_assert(volumes_teardown(&n, "u", &err)); /* nothing left to do */
