@@ -26,9 +26,10 @@ bool csi_start(struct csi *c, struct error **err);
 void csi_stop(struct csi *c); /* waits */
 
 /* Mounts a pod's volume. dir: ".../volumes/kubernetes.io~csi/<name>"; what containers see is
- * dir/mount. volume: as volume_resolve() gives it, or one that is inline in the pod. */
+ * dir/mount. volume: as volume_resolve() gives it, or one that is inline in the pod.
+ * republishes_now: a driver with requiresRepublish is called before its minute is over. */
 bool csi_setup(struct csi *c, const char *dir, const cJSON *pod, const cJSON *volume,
-               struct error **err);
+               bool republishes_now, struct error **err);
 /* The mount or device that containers get, which the caller frees. Fails unless csi_setup() has
  * succeeded and the volume is still there. */
 char *csi_published_path(const char *dir, const cJSON *volume, struct error **err);

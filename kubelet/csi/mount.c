@@ -214,16 +214,16 @@ static bool check_same_volume(struct csi *c, const char *dir, cJSON **record, co
     return csi_unmount(c, dir, err);
 }
 
-static bool is_republish_due(struct csi *c, const char *dir, const char *driver)
+static bool is_republish_due(struct csi *c, const char *dir, const char *driver, bool is_now)
 {
     cleanup_object struct kube_object *about = NULL;
-    return csi_record_age_ms(dir) >= REPUBLISH_MS &&
+    return (is_now || csi_record_age_ms(dir) >= REPUBLISH_MS) &&
            csi_about_driver(c, driver, REPUBLISH_MS, &about, NULL) && about &&
            json_bool(about->json, "spec.requiresRepublish", false);
 }
 
 bool csi_setup(struct csi *c, const char *dir, const cJSON *pod, const cJSON *volume,
-               struct error **err)
+               bool republishes_now, struct error **err)
 {
     cleanup_json cJSON *record = NULL, *wanted = describe(pod, volume);
     if (!csi_record_read(dir, wanted, &record, err) ||
@@ -232,7 +232,8 @@ bool csi_setup(struct csi *c, const char *dir, const cJSON *pod, const cJSON *vo
     const char *driver_name = csi_record_driver(wanted);
     cleanup_free char *target = csi_target_path(dir, volume);
     bool is_published = csi_record_is_in_effect(record, target);
-    if (is_published && csi_record_is_confirmed(record) && !is_republish_due(c, dir, driver_name))
+    if (is_published && csi_record_is_confirmed(record) &&
+        !is_republish_due(c, dir, driver_name, republishes_now))
         return true;
 
     cleanup_error struct error *failure = NULL;

@@ -5,6 +5,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/trace/span_step.h"
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
@@ -452,6 +453,19 @@ static void refresh_volumes(struct pod *p, const struct kube_object *o)
     pod_wake_after(p, REFRESH_MS);
 }
 
+/* Changing an annotation or a label is the documented way to refresh a pod's volumes at once. */
+static int64_t content_max_age(struct pod *p, const struct kube_object *o, bool is_running)
+{
+    cleanup_buf struct buf text = {0};
+    static const char *const maps[] = {"metadata.annotations", "metadata.labels"};
+    for (size_t i = 0; i < ARRAY_LEN(maps); i++)
+        if (json_path(o->json, maps[i]))
+            json_print(json_path(o->json, maps[i]), &text);
+    uint64_t before = p->metadata_hash;
+    p->metadata_hash = text_hash(TEXT_HASH_START, buf_str(&text));
+    return !is_running ? 0 : before != p->metadata_hash ? VOLUMES_REFRESH_NOW : 5000;
+}
+
 static void sync_certificates(struct pod *p, const struct kube_object *o)
 {
     struct kubelet *k = p->kubelet;
@@ -525,7 +539,7 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
     pthread_mutex_unlock(&p->lock);
     /* A first mount shows what the API has now: it may be a minute until it is renewed. */
     int64_t began_us = time_monotonic_us();
-    bool mounted = volumes_ensure(&k->volumes, &downward, running ? 5000 : 0, &failure);
+    bool mounted = volumes_ensure(&k->volumes, &downward, content_max_age(p, o, running), &failure);
     if (!running && json_path(o->json, "spec.volumes"))
         step_phase("volumes", NULL, began_us, mounted ? NULL : "FailedMount"); /* a driver may quote its secrets */
     if (!mounted) {

@@ -110,6 +110,7 @@ struct pod {
     bool network_waiting_told;
     struct policy_gate_pass policy_pass; /* for the current sandbox */
     int64_t refreshed_ms;                /* volumes' content, monotonic */
+    uint64_t metadata_hash;              /* of the labels and annotations at that time */
 
     /* in-place resize (resize.c) */
     cJSON *allocation; /* {container: resources} that the pod was given */

@@ -16,7 +16,7 @@ static bool setup_csi(const struct pod_volume *v, struct error **err)
         error_setf(err, "the volume's source is not supported by this node");
         return false;
     }
-    return csi_setup(csi, v->dir, v->pod, v->resolved, err) &&
+    return csi_setup(csi, v->dir, v->pod, v->resolved, v->is_refreshed_now, err) &&
            csi_expand(csi, v->dir, v->pod, v->resolved, v->max_age_ms, err);
 }
 

@@ -164,7 +164,8 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
         int64_t began_us = time_monotonic_us();
         cleanup_error struct error *failure = NULL;
         bool ok = false, is_device = false;
-        struct pod_volume subject = {.node = n, .pod = pod, .declared = v, .downward = downward, .is_starting = !max_age_ms};
+        struct pod_volume subject = {.node = n, .pod = pod, .declared = v, .downward = downward, .is_starting = !max_age_ms,
+                                     .is_refreshed_now = max_age_ms == VOLUMES_REFRESH_NOW};
         cleanup_json cJSON *volume = volume_resolve_for_setup(&subject, &failure);
         const struct volume_type *type = volume_type_of(volume);
         if (volume && !type->setup) {

@@ -28,6 +28,8 @@ struct volume_node {
  * if the pod only waits for an attachment. */
 bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward,
                     int64_t max_age_ms, struct error **err);
+/* A max_age_ms for a running pod that also republishes CSI volumes, if their drivers require it. */
+enum { VOLUMES_REFRESH_NOW = 1 };
 /* Calls count for each volume that a container uses. present: its directory exists. */
 void volumes_count(const struct volume_node *n, const cJSON *pod,
                    void (*count)(void *userdata, const char *plugin, bool present), void *userdata);
