@@ -48,9 +48,9 @@ bool csi_teardown(struct csi *c, const char *pod_dir, struct error **err);
 /* Retries the unstaging of volumes that no pod uses. Call it periodically. */
 void csi_unstage_unused(struct csi *c);
 
-/* Appends the names for status.volumesInUse: what is mounted, or about to be. After a failure, the
- * list is incomplete. */
-bool csi_volumes_in_use(const struct csi *c, cJSON *names, struct error **err);
+/* Appends the names for status.volumesInUse: attachable volumes that are mounted, or about to be.
+ * After a failure, the list is incomplete. */
+bool csi_volumes_in_use(struct csi *c, cJSON *names, struct error **err);
 
 /* --- between its parts --- */
 void csi_in_use_changed(struct csi *c);

@@ -191,22 +191,31 @@ bool csi_records_contain(const cJSON *records, const cJSON *record)
     return false;
 }
 
-static void add_names(const cJSON *records, cJSON *names)
+/* True unless the CSIDriver is known to say otherwise. Each mount renews the cached copy. */
+static bool needs_attachment(struct csi *c, const cJSON *record)
+{
+    cleanup_object struct kube_object *about = NULL;
+    csi_about_driver(c, csi_record_driver(record), INT64_MAX, &about, NULL);
+    return !about || json_bool(about->json, "spec.attachRequired", true);
+}
+
+static void add_names(struct csi *c, const cJSON *records, cJSON *names)
 {
     const cJSON *record;
     cJSON_ArrayForEach (record, records) {
         cleanup_free char *name = csi_record_unique_name(record);
-        if (!csi_record_is_inline(record) && !json_has_str(names, name))
+        if (!csi_record_is_inline(record) && !json_has_str(names, name) &&
+            needs_attachment(c, record))
             json_append_str(names, name);
     }
 }
 
 /* A staged volume's record outlives those of its pods, so the pods' are read first. */
-bool csi_volumes_in_use(const struct csi *c, cJSON *names, struct error **err)
+bool csi_volumes_in_use(struct csi *c, cJSON *names, struct error **err)
 {
     cleanup_json cJSON *published = csi_pod_records(c, err);
     cleanup_json cJSON *staged = published ? csi_stage_records(c, err) : NULL;
-    add_names(published, names);
-    add_names(staged, names);
+    add_names(c, published, names);
+    add_names(c, staged, names);
     return staged != NULL;
 }

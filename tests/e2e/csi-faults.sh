@@ -34,7 +34,7 @@ calls() { on worker-1 jq -r "select(.volumeId == \"$1\" and .method != \"NodeGet
 sequence() { calls "$1" | sed 's/^Node//; s/Volume$//' | uniq | xargs; }
 count() { calls "$1" | grep -c "^Node$2Volume"; }
 claim() { bound_claim "$1" "csi: {driver: $DRIVER, volumeHandle: ${3:-$1}}" "${2:-}"; }
-in_use() { k get node worker-1 -o jsonpath='{.status.volumesInUse}'; }
+staged() { on worker-1 find /var/lib/kubelet/plugins/kubernetes.io/csi/$DRIVER -mindepth 2 -maxdepth 2 -name vol_data.json -exec cat {} +; }
 mode() { calls "$1" '.volumeCapability.accessMode.mode // empty' | sort -u | xargs; }
 GROUP='securityContext: {runAsUser: 1000, fsGroup: 2000}'
 
@@ -104,7 +104,7 @@ check "with its data" kn exec mixed -- test -e /data/mine
 comes_to "a volume that the driver does not know is reported" 'FailedMount .*NotFound' pod_events refused
 check "its pod can be deleted" patiently kn delete pod refused --timeout=20s
 check_lacks "nothing was unpublished that was never published" Unpublish calls refused
-check "and it is no longer in use" eventually 20 lacks refused in_use
+check "and the kubelet forgets it" eventually 20 lacks '"refused"' staged
 
 order stuck.NodeUnstageVolume INTERNAL
 pods_ready stuck >/dev/null
@@ -113,7 +113,7 @@ check "the kubelet restarts again" restart_kubelet allow mixed.NodePublishVolume
 tries=$(count stuck Unstage)
 is_retried() { (($(count stuck Unstage) > tries)); }
 check "it tries to unstage without a pod" eventually 30 is_retried
-check_output "the volume stays in use meanwhile" stuck in_use
+check_output "the volume stays staged meanwhile" stuck staged
 allow stuck.NodeUnstageVolume
 
 echo "-- one operation at a time"
@@ -202,7 +202,7 @@ check "a pod runs with the older driver" pods_ready plain
 check_equal "which is told an access mode that it knows" SINGLE_NODE_WRITER "$(mode plain)"
 
 check "all pods can be deleted" patiently kn delete pods --all --timeout=30s
-check "no volume stays in use" eventually 30 lacks $DRIVER in_use
+check "no volume stays staged" eventually 30 lacks $DRIVER staged
 check_lacks "nothing stays mounted" "$DRIVER|$NS" on worker-1 cat /proc/self/mounts
 check_lacks "no two calls for one volume overlapped" Overlap on worker-1 cat $DATA/calls
 finish
