@@ -16,25 +16,21 @@ static bool call_driver(struct csi *c, bool (*undo)(const struct csi_request *, 
                         const char *dir, cJSON *record, const char *path, struct error **err)
 {
     enum csi_state state = csi_record_state(record);
-    if (state == CSI_NOT_CALLED)
+    /* After a final error, the driver has nothing to undo, and may refuse this call too. */
+    if (state == CSI_NOT_CALLED || (state == CSI_REFUSED && !mounted_at(path)))
         return true;
     if (state == CSI_DONE) {
         csi_record_note_mount(record, path);
         /* A full disk must not keep a pod from going. Without this, the mount table still tells. */
         csi_record_save(dir, record, CSI_UNCERTAIN, NULL);
     }
-    struct error *failure = NULL;
-    struct csi_driver *driver = csi_driver_get(c, csi_record_driver(record), &failure);
+    struct csi_driver *driver = csi_driver_get(c, csi_record_driver(record), err);
     const struct csi_request request = {.driver = driver,
                                         .handle = csi_record_handle(record),
                                         .staging_path = path,
                                         .target_path = path};
-    bool ok = driver && ((undo == csi_node_unstage && !driver->stages) || undo(&request, &failure));
+    bool ok = driver && ((undo == csi_node_unstage && !driver->stages) || undo(&request, err));
     csi_driver_put(c, driver);
-    /* A driver that refuses to mount a volume, such as an unknown one, may refuse this call too. */
-    ok = ok ||
-         (state == CSI_REFUSED && !mounted_at(path) && (!driver || csi_error_is_final(failure)));
-    error_move(ok ? NULL : err, failure);
     return ok;
 }
 
