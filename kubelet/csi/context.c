@@ -107,7 +107,7 @@ static void add_pod_info(cJSON *context, const cJSON *pod, bool is_inline)
                      json_str_or(pod, "metadata.namespace", ""));
     json_map_set_str(context, "csi.storage.k8s.io/pod.uid", json_str_or(pod, "metadata.uid", ""));
     json_map_set_str(context, "csi.storage.k8s.io/serviceAccount.name",
-                     json_str_or(pod, "spec.serviceAccountName", "default"));
+                     json_str_or(pod, "spec.serviceAccountName", ""));
 }
 
 /* {audience: {token, expirationTimestamp}} as text. */

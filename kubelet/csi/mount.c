@@ -116,11 +116,11 @@ static bool check_lifecycle_mode(const struct mounting *m, struct error **err)
     bool is_inline = csi_record_is_inline(m->record);
     const char *mode = is_inline ? "Ephemeral" : "Persistent";
     const cJSON *modes = json_path(m->csi_driver, "spec.volumeLifecycleModes");
-    if (modes ? json_has_str(modes, mode) : !is_inline)
+    if (m->is_repeat || (modes ? json_has_str(modes, mode) : !is_inline))
         return true;
     cleanup_free char *supported = modes ? json_text(modes) : NULL;
     error_setf(err, "volume mode \"%s\" not supported by driver %s (%s%s)", mode,
-               m->request.driver->name, modes ? "only supports " : "no CSIDriver object",
+               csi_record_driver(m->record), modes ? "only supports " : "no CSIDriver object",
                modes ? supported : "");
     return false;
 }
@@ -146,22 +146,28 @@ static bool add_user(const struct mounting *m, struct error **err)
 static bool mount_with_driver(struct mounting m, struct error **err)
 {
     const struct csi_driver *driver = m.request.driver;
+    const char *driver_name = csi_record_driver(m.record);
+    bool is_persistent = !csi_record_is_inline(m.record);
     cleanup_object struct kube_object *about = NULL;
-    if (!csi_about_driver(m.csi, driver->name, 1000, &about, err))
+    if (!csi_about_driver(m.csi, driver_name, 1000, &about, err))
         return false;
     m.csi_driver = about ? about->json : NULL;
-    if (!m.is_repeat && !check_lifecycle_mode(&m, err))
+    if (!is_persistent && !check_lifecycle_mode(&m, err))
         return false;
     cleanup_free char *name = csi_record_unique_name(m.record);
     cleanup_volume_lock struct volume_lock *lock = volume_lock_take(name, VOLUME_LOCK_WAIT_MS, err);
     if (!lock || (m.is_new && !add_user(&m, err)))
         return false;
 
-    bool is_persistent = !csi_record_is_inline(m.record);
     cleanup_json cJSON *attachment = NULL;
     if (is_persistent && json_bool(m.csi_driver, "spec.attachRequired", true) &&
-        !csi_attached(m.csi, driver->name, m.request.handle, &attachment, err))
+        !csi_attached(m.csi, driver_name, m.request.handle, &attachment, err))
         return false;
+    if (!driver) {
+        error_setf(err, "driver name %s not found in the list of registered CSI drivers",
+                   driver_name);
+        return false;
+    }
     int64_t fs_group = json_int(m.pod, "spec.securityContext.fsGroup", -1);
     cleanup_free char *group = mem_printf("%lld", (long long)fs_group);
     cleanup_free char *staging_path =
@@ -169,7 +175,8 @@ static bool mount_with_driver(struct mounting m, struct error **err)
     m.request.publish_context = attachment;
     m.request.mount_group = fs_group >= 0 && driver->mount_group ? group : NULL;
     m.request.staging_path = staging_path;
-    return (!staging_path || stage(&m, err)) && publish(&m, fs_group, err);
+    return (!staging_path || stage(&m, err)) && check_lifecycle_mode(&m, err) &&
+           publish(&m, fs_group, err);
 }
 
 /* The record that a volume gets at its first mount. */
@@ -237,7 +244,7 @@ bool csi_setup(struct csi *c, const char *dir, const cJSON *pod, const cJSON *vo
         return true;
 
     cleanup_error struct error *failure = NULL;
-    struct csi_driver *driver = csi_driver_get(c, driver_name, &failure);
+    struct csi_driver *driver = csi_driver_get(c, driver_name, NULL);
     struct mounting m = {.csi = c,
                          .dir = dir,
                          .pod = pod,
@@ -250,7 +257,7 @@ bool csi_setup(struct csi *c, const char *dir, const cJSON *pod, const cJSON *vo
                                      .volume = volume,
                                      .target_path = target,
                                      .is_read_only = csi_is_read_only(volume)};
-    bool ok = driver && mount_with_driver(m, &failure);
+    bool ok = (driver || !is_published) && mount_with_driver(m, &failure);
     if (!ok && !is_published) {
         error_move(err, failure);
         failure = NULL;
