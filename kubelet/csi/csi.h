@@ -34,9 +34,10 @@ bool csi_setup(struct csi *c, const char *dir, const cJSON *pod, const cJSON *vo
  * succeeded and the volume is still there. */
 char *csi_published_path(const char *dir, const cJSON *volume, struct error **err);
 /* Expands the file system of a mounted volume if its claim is waiting for that, and updates the
- * claim's status. max_age_ms: how old the claim and the PersistentVolume may be. */
+ * claim's status. max_age_ms: how old the claim and the PersistentVolume may be. The driver's
+ * failure is an error only for a pod that is starting; otherwise it is an Event. */
 bool csi_expand(struct csi *c, const char *dir, const cJSON *pod, const cJSON *volume,
-                int64_t max_age_ms, struct error **err);
+                int64_t max_age_ms, bool is_starting, struct error **err);
 /* What the driver says of the volume that is mounted for dir. False without an error: it tells no
  * statistics. *abnormal: what is wrong with the volume, the caller's; "": nothing; NULL: the driver
  * does not tell. */

@@ -24,6 +24,7 @@ struct expansion {
     const struct csi_driver *driver;
     const char *dir;
     const cJSON *pod, *volume;
+    bool is_starting;
     cJSON *record;
     cJSON *claim; /* owned; as last read or written */
     char *size;   /* owned */
@@ -62,7 +63,7 @@ static const char *size_to_reach(const struct expansion *e, const cJSON *claim, 
     bool is_due = size_at(claim, "status.capacity.storage") < bytes
                       ? !allocated
                       : is_due_on_every_node(claim, e->record, bytes);
-    return is_due ? size : NULL;
+    return is_due && e->driver->expands ? size : NULL;
 }
 
 static bool find_size(struct expansion *e, int64_t max_age_ms)
@@ -132,28 +133,40 @@ static bool report_success(struct expansion *e, struct error **err)
     return update_claim(e, err);
 }
 
+static bool is_infeasible(const struct error *failure)
+{
+    return one_of(failure->reason, "InvalidArgument,OutOfRange,NotFound");
+}
+
 /* NodeResizeInfeasible lets the resizer start again, with a size that the user has corrected. */
 static void report_failure(struct expansion *e, const struct error *failure)
 {
-    if (!json_str(e->claim, RESIZE_STATUS) || !csi_error_is_final(failure))
+    if (!json_str(e->claim, RESIZE_STATUS))
         return;
-    if (one_of(failure->reason, "InvalidArgument,OutOfRange,NotFound") ||
-        size_at(e->claim, "spec.resources.requests.storage") != quantity_text_value(e->size))
+    if (is_infeasible(failure) ||
+        (csi_error_is_final(failure) &&
+         size_at(e->claim, "spec.resources.requests.storage") != quantity_text_value(e->size)))
         json_set_str(e->claim, RESIZE_STATUS, "NodeResizeInfeasible");
     cleanup_free char *message = mem_printf("failed to expand pvc with %s", failure->message);
     condition_set(conditions_ensure(e->claim), "NodeResizeError", "True", NULL, message);
     update_claim(e, NULL); /* the next attempt reports it again */
 }
 
-static void send_event(const struct expansion *e, const cJSON *object, const char *failure)
+static void send_event(const struct expansion *e, const cJSON *object, const char *reason,
+                       const char *failure)
 {
     const struct csi_options *o = csi_config(e->csi);
     cleanup_free char *message =
         mem_printf("MountVolume.NodeExpandVolume %s for volume \"%s\" %s%s",
                    failure ? "failed" : "succeeded", json_str_or(e->volume, VOLUME_PV, ""),
                    failure ? ": " : "", failure ? failure : o->node_name);
-    o->api->event(o->api->userdata, object, NULL, failure ? "Warning" : "Normal",
-                  failure ? "VolumeResizeFailed" : "FileSystemResizeSuccessful", message);
+    o->api->event(o->api->userdata, object, NULL, failure ? "Warning" : "Normal", reason, message);
+}
+
+static void report_to_both(const struct expansion *e, const char *reason, const char *failure)
+{
+    send_event(e, e->pod, reason, failure);
+    send_event(e, e->claim, reason, failure);
 }
 
 static bool call_driver(struct expansion *e, struct error **err)
@@ -163,7 +176,7 @@ static bool call_driver(struct expansion *e, struct error **err)
     if (!secrets || !report_start(e, err))
         return false;
     cleanup_free char *target = csi_target_path(e->dir, e->volume);
-    cleanup_free char *staged = e->driver->stages ? csi_staging_path(e->csi, e->record) : NULL;
+    cleanup_free char *staged = csi_staging_path(e->csi, e->record); /* even if nothing is staged */
     const struct csi_request request = {.driver = e->driver,
                                         .handle = csi_record_handle(e->record),
                                         .volume = e->volume,
@@ -171,8 +184,18 @@ static bool call_driver(struct expansion *e, struct error **err)
                                         .target_path = target,
                                         .secrets = secrets};
     struct error *failure = NULL;
-    if (csi_node_expand(&request, quantity_text_value(e->size), &failure))
+    if (!e->driver->expands)
+        error_setf(&failure, "NodeExpand is not supported by the CSI driver %s", e->driver->name);
+    else if (csi_node_expand(&request, quantity_text_value(e->size), &failure))
         return true;
+    else {
+        struct error *cause = failure;
+        failure = NULL;
+        error_setf(&failure, "Expander.NodeExpand failed to expand the volume %s%s",
+                   is_infeasible(cause) ? "" : ": ", cause->message);
+        error_set_reason(failure, cause->reason);
+        error_free(cause);
+    }
     report_failure(e, failure);
     error_move(err, failure);
     return false;
@@ -185,31 +208,38 @@ static bool expand(struct expansion *e, struct error **err)
     if (!lock || !find_size(e, 0)) /* another pod may have done it meanwhile */
         return lock != NULL;
     if (csi_is_read_only(e->volume)) {
-        send_event(e, e->pod, "requested read-only file system");
+        report_to_both(e, "FileSystemResizeFailed", "requested read-only file system");
         return true;
     }
-    struct error *failure = NULL;
+    cleanup_error struct error *failure = NULL;
     bool ok = call_driver(e, &failure) && report_success(e, &failure);
-    send_event(e, e->pod, ok ? NULL : error_message(failure));
     if (ok)
-        send_event(e, e->claim, NULL);
+        report_to_both(e, "FileSystemResizeSuccessful", NULL);
     if (!ok && !error_is(failure, "FailedPrecondition")) {
-        error_move(err, failure);
-        return false;
+        if (e->is_starting)
+            error_setf(err, "%s", error_message(failure));
+        else
+            send_event(e, e->pod, "VolumeResizeFailed", error_message(failure));
+        return !e->is_starting;
     }
-    error_free(failure);
     json_set_str(e->record, ok ? CSI_RECORD_SIZE : REFUSED_SIZE, e->size);
     return csi_record_save(e->dir, e->record, CSI_DONE, err);
 }
 
 bool csi_expand(struct csi *c, const char *dir, const cJSON *pod, const cJSON *volume,
-                int64_t max_age_ms, struct error **err)
+                int64_t max_age_ms, bool is_starting, struct error **err)
 {
-    struct csi_driver *driver = json_get(volume, VOLUME_PV)
-                                    ? csi_driver_get(c, json_str_or(volume, "csi.driver", ""), NULL)
-                                    : NULL;
-    struct expansion e = {.csi = c, .driver = driver, .dir = dir, .pod = pod, .volume = volume};
-    bool ok = !driver || !driver->expands || csi_record_read(dir, NULL, &e.record, err);
+    struct csi_driver *driver =
+        json_get(volume, VOLUME_PV) && (is_starting || !csi_is_read_only(volume))
+            ? csi_driver_get(c, json_str_or(volume, "csi.driver", ""), NULL)
+            : NULL;
+    struct expansion e = {.csi = c,
+                          .driver = driver,
+                          .dir = dir,
+                          .pod = pod,
+                          .volume = volume,
+                          .is_starting = is_starting};
+    bool ok = !driver || csi_record_read(dir, NULL, &e.record, err);
     if (csi_record_is_confirmed(e.record) && find_size(&e, max_age_ms))
         ok = expand(&e, err);
     cJSON_Delete(e.record);

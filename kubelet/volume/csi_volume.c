@@ -17,7 +17,7 @@ static bool setup_csi(const struct pod_volume *v, struct error **err)
         return false;
     }
     return csi_setup(csi, v->dir, v->pod, v->resolved, v->is_refreshed_now, err) &&
-           csi_expand(csi, v->dir, v->pod, v->resolved, v->max_age_ms, err);
+           csi_expand(csi, v->dir, v->pod, v->resolved, v->max_age_ms, v->is_starting, err);
 }
 
 static char *published_path(const struct pod_volume *v, struct error **err)
