@@ -303,6 +303,23 @@ static void notify(struct rpc_client *client, bool ok, const char *message)
     (void)answer; /* says nothing */
 }
 
+/* Volumes were placed by the Node's labels, so a driver may not change one. Without the API, it is trusted. */
+static bool check_topology(struct csi *c, const struct csi_driver *d, struct error **err)
+{
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, c->o.node_name, NULL);
+    cleanup_json cJSON *node = d->topology->child ? c->o.api->request(c->o.api->userdata, "GET", path, NULL, NULL, NULL) : NULL;
+    const cJSON *t;
+    cJSON_ArrayForEach (t, d->topology) {
+        const char *label = json_map_str(json_path(node, "metadata.labels"), t->string);
+        if (label && strcmp(label, t->valuestring) != 0) {
+            error_setf(err, "detected topology value collision: driver reported \"%s\":\"%s\" but existing label is \"%s\":\"%s\"",
+                       t->string, t->valuestring, t->string, label);
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool add_driver(struct csi *c, const Pluginregistration__PluginInfo *info,
                        const char *socket, struct error **err)
 {
@@ -328,7 +345,7 @@ static bool add_driver(struct csi *c, const Pluginregistration__PluginInfo *info
     d->endpoint = mem_strdup(endpoint);
     d->socket = mem_strdup(socket);
     d->client = rpc_client_new(endpoint);
-    if (!query_driver_info(d, err)) {
+    if (!query_driver_info(d, err) || !check_topology(c, d, err)) {
         driver_free(d);
         return false;
     }
