@@ -2,6 +2,7 @@
  * pod and applies fsGroup. Only a call that returned success counts, whatever is mounted. A
  * restarted kubelet repeats the calls, which the specification makes idempotent. */
 #include <string.h>
+#include "common/api/improvement.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/json/json.h"
@@ -107,6 +108,12 @@ static bool publish(const struct mounting *m, int64_t fs_group, struct error **e
     if (!m->is_repeat && fs_group >= 0 && needs_fs_group(m) &&
         !volume_give_to_group(request.target_path, m->pod, fs_group, err))
         return false;
+    const struct kubelet_api *api = csi_config(m->csi)->api;
+    if (!m->is_repeat && json_get(m->volume, VOLUME_PV) && request.is_read_only &&
+        !json_bool(m->volume, VOLUME_READONLY, false))
+        api->event(
+            api->userdata, m->pod, NULL, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+            "A volume is read-only because its PersistentVolume sets csi.readOnly. Kubernetes would publish it writable, unless the pod sets persistentVolumeClaim.readOnly.");
     return csi_record_save(m->dir, m->record, CSI_DONE, err);
 }
 

@@ -20,12 +20,15 @@ static const char *path_below(const char *above, const char *path)
     return *rest && !strstr(elements, "/../") ? rest : NULL;
 }
 
-static bool make_place_for(const struct translate_mount *mount, char *place, struct error **err)
+static bool make_place_for(const struct translate_mount *mount, char *place, bool *has_file,
+                           struct error **err)
 {
     struct stat st;
+    bool is_file = !mount->image && stat(mount->host_path, &st) == 0 && !S_ISDIR(st.st_mode);
+    *has_file |= is_file;
     if (lstat(place, &st) == 0)
         return true;
-    if (mount->image || stat(mount->host_path, &st) != 0 || S_ISDIR(st.st_mode))
+    if (!is_file)
         return make_directories(place, 0755, err);
     char *slash = strrchr(place, '/');
     *slash = '\0';
@@ -38,14 +41,15 @@ static bool make_place_for(const struct translate_mount *mount, char *place, str
     return false;
 }
 
-bool nested_mount_points_make(const struct translate_mounts *mounts, struct error **err)
+bool nested_mount_points_make(const struct translate_mounts *mounts, bool *has_file,
+                              struct error **err)
 {
     for (size_t i = 0; i < mounts->count; i++) {
         const struct translate_mount *outer = &mounts->items[i];
         for (size_t k = 0; outer->of_api && k < mounts->count; k++) {
             const char *rest = path_below(outer->container_path, mounts->items[k].container_path);
             cleanup_free char *place = rest ? mem_printf("%s/%s", outer->host_path, rest) : NULL;
-            if (place && !make_place_for(&mounts->items[k], place, err))
+            if (place && !make_place_for(&mounts->items[k], place, has_file, err))
                 return false;
         }
     }

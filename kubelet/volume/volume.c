@@ -3,6 +3,7 @@
  * needs only the pod's UID and goes by the directory and the mount table, so it works for pods that
  * the API no longer has. */
 #include "kubelet/volume/volume.h"
+#include "common/api/improvement.h"
 #include "common/api/volumes.h"
 #include "common/base/text.h"
 #include "kubelet/csi/csi.h"
@@ -293,7 +294,14 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
         out->items[out->count - 1].recursive = mount_asks_recursive_read_only(m);
         out->items[out->count - 1].keeps_ids = type->keeps_ids;
     }
-    return nested_mount_points_make(out, err) && add_devices(n, pod, container, out, err);
+    bool has_nested_file = false;
+    if (!nested_mount_points_make(out, &has_nested_file, err))
+        return false;
+    if (has_nested_file)
+        n->api->event(n->api->userdata, pod, NULL, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                      "A file is mounted inside a configMap, secret, downwardAPI or projected volume. "
+                      "In Kubernetes, the container would fail to start with \"not a directory\".");
+    return add_devices(n, pod, container, out, err);
 }
 
 /* --- the end --- */

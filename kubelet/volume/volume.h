@@ -95,5 +95,7 @@ char *volume_huge_page_option(const cJSON *pod, const char *medium, struct error
 #define SUBPATH_NOT_CREATED "NotCreated"
 char *subpath_bind(const char *volume_dir, const char *subpath, const char *target,
                    bool volume_is_file, struct error **err);
-/* Makes the directories and files at which mounts lie inside those that are of_api. */
-bool nested_mount_points_make(const struct translate_mounts *mounts, struct error **err);
+/* Makes the directories and files at which mounts lie inside those that are of_api. Sets *has_file
+ * if one is a file. */
+bool nested_mount_points_make(const struct translate_mounts *mounts, bool *has_file,
+                              struct error **err);

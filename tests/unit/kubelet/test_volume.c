@@ -426,8 +426,9 @@ START_TEST(nested_mounts_get_their_places)
     translate_mounts_add(&mounts, "/etc/passwd", "/conf/b/file", true, NULL);
     translate_mounts_add(&mounts, "/tmp", "/configuration", false, NULL);
     translate_mounts_add(&mounts, "/tmp", "/conf/../outside", false, NULL);
-    ck_assert(nested_mount_points_make(&mounts, NULL));
-    ck_assert(nested_mount_points_make(&mounts, NULL)); /* as for a restart */
+    bool has_file = false;
+    ck_assert(nested_mount_points_make(&mounts, &has_file, NULL) && has_file);
+    ck_assert(nested_mount_points_make(&mounts, &has_file, NULL)); /* as for a restart */
     cleanup_free char *made = mem_printf("%s/a/directory", volume);
     ck_assert_int_eq(rmdir(made), 0);
     expect_file(volume, "b/file", "");
