@@ -59,6 +59,17 @@ static void emit(struct log_filter *f, const void *p, size_t n, struct buf *out)
     f->written += (int64_t)n;
 }
 
+/* Always with nine decimals, so that lines sort by time. The runtime leaves out trailing zeros. */
+static void emit_timestamp(struct log_filter *f, const struct log_line *l, struct buf *out)
+{
+    enum { SECONDS_LEN = sizeof("2006-01-02T15:04:05") - 1, DECIMALS = 9 };
+    const char *fraction = l->timestamp + SECONDS_LEN + (l->timestamp[SECONDS_LEN] == '.');
+    int digits = (int)strspn(fraction, "0123456789"), zone = (int)(l->timestamp + l->timestamp_len - fraction) - digits;
+    cleanup_free char *text = mem_printf("%.*s.%.*s%.*s%.*s", SECONDS_LEN, l->timestamp, digits, fraction,
+                                         digits < DECIMALS ? DECIMALS - digits : 0, "000000000", zone, fraction + digits);
+    emit(f, text, strlen(text), out);
+}
+
 size_t log_filter_feed(struct log_filter *f, const char *data, size_t len, struct buf *out)
 {
     size_t used = 0;
@@ -79,7 +90,7 @@ size_t log_filter_feed(struct log_filter *f, const char *data, size_t len, struc
             return (size_t)(line - data);
         f->is_stderr = l.is_stderr;
         if (f->options.timestamps && !f->open_line) {
-            emit(f, l.timestamp, l.timestamp_len, out);
+            emit_timestamp(f, &l, out);
             if (!f->done)
                 emit(f, " ", 1, out);
         }

@@ -8,6 +8,7 @@
 #include "common/base/address.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/number.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/program/zpages.h"
@@ -20,6 +21,7 @@
 #include "kubelet/server/node_logs.h"
 #include <stdatomic.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 /* What waits for clients, or for the API on their behalf, never holds a thread that pods need. */
@@ -28,6 +30,7 @@ static struct pool *reading_node_logs; /* NULL: they are not served */
 static bool node_log_queries, debugging_handlers;
 enum { ANSWERING_MAX = 64, LOGS_MAX = 1024 };
 static atomic_int logs_read_now;
+#define NO_SUCH_ROUTE "404: Page Not Found" /* below a path that exists */
 
 static void reply_text(struct httpd_request *r, int status, const char *text)
 {
@@ -95,7 +98,7 @@ static void serve_log(void *arg)
     if (access(j->path, R_OK) != 0) {
         cleanup_free char *text = mem_printf("failed to try resolving symlinks in path \"%s\": lstat %s: no such file or directory",
                                              j->path, j->path);
-        reply_text(j->request, 500, text);
+        reply_text(j->request, 200, text); /* Kubernetes has sent its header by then */
         log_request_free(j);
         return;
     }
@@ -107,56 +110,69 @@ static void serve_log(void *arg)
     log_request_free(j);
 }
 
-/* A number in the query; false if it is none or below min. */
-static bool query_number(struct httpd_request *r, const char *name, int64_t min, int64_t *out)
+/* Leaves *out alone without that parameter. Sets *is_invalid for a number below min, and fails for anything but a number. */
+static bool query_number(struct httpd_request *r, const char *name, int64_t min, int64_t *out, bool *is_invalid)
 {
     const char *text = httpd_query(r, name);
-    if (!text)
-        return true;
-    char *end;
-    *out = strtoll(text, &end, 10);
-    return *text && !*end && *out >= min;
+    if (text && !number_parse(text, INT64_MIN, INT64_MAX, out))
+        return false;
+    *is_invalid |= text && *out < min;
+    return true;
 }
 
 static bool query_bool(struct httpd_request *r, const char *name)
 {
     const char *text = httpd_query(r, name);
-    return text && (!*text || strcmp(text, "true") == 0 || strcmp(text, "1") == 0);
+    return text && strcasecmp(text, "false") != 0 && strcmp(text, "0") != 0;
 }
 
+/* Responds itself if it fails. `tail` is the older name of tailLines. */
 static bool read_log_options(struct httpd_request *r, struct log_options *o)
 {
-    *o = (struct log_options){.tail_lines = -1, .limit_bytes = -1};
-    int64_t since_seconds = 0;
-    if (!query_number(r, "tailLines", 0, &o->tail_lines) || !query_number(r, "limitBytes", 1, &o->limit_bytes) ||
-        !query_number(r, "sinceSeconds", 1, &since_seconds))
-        return false;
-    if (since_seconds)
-        o->since_us = time_now_micros() - since_seconds * 1000000;
-    const char *since = httpd_query(r, "sinceTime");
-    if (since && !time_parse(since, &o->since_us))
-        return false;
-    o->follow = query_bool(r, "follow");
-    o->timestamps = query_bool(r, "timestamps");
-    const char *stream = httpd_query(r, "stream");
-    o->stream = stream && strcmp(stream, "Stdout") == 0 ? 1 : stream && strcmp(stream, "Stderr") == 0 ? 2 : 0;
-    return true;
+    *o = (struct log_options){.tail_lines = -1, .limit_bytes = -1, .follow = query_bool(r, "follow"),
+                              .timestamps = query_bool(r, "timestamps")};
+    int64_t seconds = 0, now_us = time_now_micros();
+    const char *since = httpd_query(r, "sinceTime"), *stream = httpd_query(r, "stream"), *tail = httpd_query(r, "tail");
+    bool is_invalid = false, has_since = since && *since, has_tail = tail && *tail;
+    if ((!(has_tail && same_text(tail, "all")) && !query_number(r, has_tail ? "tail" : "tailLines", 0, &o->tail_lines, &is_invalid)) ||
+        !query_number(r, "limitBytes", 1, &o->limit_bytes, &is_invalid) || !query_number(r, "sinceSeconds", 1, &seconds, &is_invalid) ||
+        (has_since && !time_parse(since, &o->since_us))) {
+        reply_text(r, 400, "{\"message\": \"Unable to decode query.\"}");
+    } else if (is_invalid || (has_since && seconds) || (stream && !one_of(stream, "All,Stdout,Stderr"))) {
+        reply_text(r, 422, "{\"message\": \"Invalid request.\"}");
+    } else if (stream && !same_text(stream, "All")) {
+        cleanup_free char *text = mem_printf(
+            "unable to return the given log stream: \"%s\". Please enable PodLogsQuerySplitStreams feature gate in kubelet", stream);
+        reply_text(r, 400, text);
+    } else {
+        if (seconds && seconds < now_us / 1000000)
+            o->since_us = now_us - seconds * 1000000;
+        return true;
+    }
+    return false;
 }
 
-/* Why a container has no log yet, in Kubernetes' words. With the pod's lock held. */
-static char *why_no_log(const struct pod *p, const char *container)
+/* Why a container has no log, in Kubernetes' words and with its status code. With the pod's lock held. */
+static char *why_no_log(const struct pod *p, const char *container, int *code)
 {
-    const char *reason = "ContainerCreating";
-    static const char *const arrays[] = {"containerStatuses", "initContainerStatuses"};
-    for (size_t i = 0; i < ARRAY_LEN(arrays); i++) {
-        const cJSON *s;
-        cJSON_ArrayForEach(s, json_get(p->status, arrays[i]))
-        {
+    const cJSON *status = NULL, *s;
+    static const char *const arrays[] = {"containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses"};
+    for (size_t i = 0; i < ARRAY_LEN(arrays); i++)
+        cJSON_ArrayForEach (s, json_get(p->status, arrays[i]))
             if (strcmp(json_str_or(s, "name", ""), container) == 0)
-                reason = json_str_or(s, "state.waiting.reason", reason);
-        }
+                status = s;
+    const char *removed = json_str(status, "state.terminated.containerID"), *reason = json_str(status, "state.waiting.reason");
+    if (removed && *removed) {
+        *code = 200;
+        return mem_printf("unable to retrieve container logs for %s", removed);
     }
-    if (strcmp(reason, "ErrImagePull") == 0)
+    if (json_path(status, "state.terminated") || json_path(status, "lastState.terminated"))
+        return mem_printf("container \"%s\" in pod \"%s\" is terminated", container, p->object->name);
+    if (!reason && p->end_phase)
+        return mem_printf("container \"%s\" in pod \"%s\" is not available", container, p->object->name);
+    if (!reason)
+        reason = "ContainerCreating";
+    else if (strcmp(reason, "ErrImagePull") == 0)
         reason = "image can't be pulled";
     else if (strcmp(reason, "ImagePullBackOff") == 0)
         reason = "trying and failing to pull image";
@@ -172,16 +188,14 @@ static void container_logs(struct kubelet *k, struct httpd_request *r, const cha
     const char *container = strtok_r(NULL, "/", &save);
     struct log_options options;
     if (!container || strtok_r(NULL, "/", &save)) {
-        reply_text(r, 400, "{\"message\": \"missing container name.\"}");
+        reply_text(r, 404, NO_SUCH_ROUTE);
         return;
     }
-    if (!read_log_options(r, &options)) {
-        reply_text(r, 400, "{\"message\": \"Unable to decode query.\"}");
+    if (!read_log_options(r, &options))
         return;
-    }
     cleanup_pod struct pod *p = pods_find(k, ns, name);
     if (!p) {
-        cleanup_free char *text = mem_printf("pod \"%s\" not found\n", name);
+        cleanup_free char *text = mem_printf("pod \"%s\" does not exist", name);
         reply_text(r, 404, text);
         return;
     }
@@ -208,7 +222,7 @@ static void container_logs(struct kubelet *k, struct httpd_request *r, const cha
         if (!path && previous)
             why = mem_printf("previous terminated container \"%s\" in pod \"%s\" not found", container, name);
         else if (!path)
-            why = why_no_log(p, container);
+            why = why_no_log(p, container, &code);
     }
     pthread_mutex_unlock(&p->lock);
     if (!path) {

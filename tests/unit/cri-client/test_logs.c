@@ -78,8 +78,8 @@ START_TEST(options)
     struct log_options o = all;
     o.timestamps = true;
     cleanup_free char *stamped = feed(o, sample, 1000);
-    ck_assert_str_eq(stamped, "2026-01-01T00:00:01Z one\n2026-01-01T00:00:02Z two\n2026-01-01T00:00:03Z three\n"
-                              "2026-01-01T00:00:04Z four\n");
+    ck_assert_str_eq(stamped, "2026-01-01T00:00:01.000000000Z one\n2026-01-01T00:00:02.000000000Z two\n"
+                              "2026-01-01T00:00:03.000000000Z three\n2026-01-01T00:00:04.000000000Z four\n");
     o = all;
     o.limit_bytes = 6;
     cleanup_free char *limited = feed(o, sample, 7);
