@@ -52,9 +52,8 @@ void server_attributes(const char *method, const char *path, struct server_attri
     static const char *const paths[][2] = {
         {"/stats", "stats"},           {"/metrics", "metrics"}, {"/logs", "log"},
         {"/statusz", "statusz"},       {"/flagz", "configz"},
-        {"/checkpoint", "checkpoint"}, {"/pods", "pods"},       {"/runningPods", "pods"},
-        {"/healthz", "healthz"},       {"/livez", "healthz"},   {"/readyz", "healthz"},
-        {"/configz", "configz"},
+        {"/checkpoint", "checkpoint"}, {"/pods", "pods"},       {"/runningpods", "pods"},
+        {"/healthz", "healthz"},       {"/configz", "configz"},
     };
     *out = (struct server_attributes){"", {"proxy", NULL}};
     for (size_t i = 0; i < ARRAY_LEN(verbs); i++)

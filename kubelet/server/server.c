@@ -15,6 +15,7 @@
 #include "cri-client/logs.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/server/auth.h"
+#include "kubelet/server/pod_lists.h"
 #include "kubelet/server/sockets.h"
 #include "kubelet/server/stream.h"
 #include "kubelet/stats/stats.h"
@@ -245,33 +246,6 @@ static void container_logs(struct kubelet *k, struct httpd_request *r, const cha
     pool_run(reading_logs, serve_log, j);
 }
 
-/* --- the rest --- */
-
-static void list_pods(struct kubelet *k, struct httpd_request *r)
-{
-    cleanup_buf struct buf out = {0};
-    buf_adds(&out, "{\"kind\":\"PodList\",\"apiVersion\":\"v1\",\"metadata\":{},\"items\":[");
-    pthread_mutex_lock(&k->lock);
-    size_t n = k->pod_count;
-    struct pod **list = mem_alloc((n + 1) * sizeof(*list));
-    for (size_t i = 0; i < n; i++)
-        list[i] = pod_ref(k->pods[i]);
-    pthread_mutex_unlock(&k->lock);
-    for (size_t i = 0; i < n; i++) {
-        pthread_mutex_lock(&list[i]->lock);
-        cleanup_object struct kube_object *o = kube_object_ref(list[i]->object);
-        pthread_mutex_unlock(&list[i]->lock);
-        if (i)
-            buf_addc(&out, ',');
-        json_print(o->json, &out);
-        pod_unref(list[i]);
-    }
-    free(list);
-    buf_adds(&out, "]}\n");
-    size_t len = out.len;
-    httpd_reply_take(r, 200, "application/json", buf_take(&out), len);
-}
-
 /* --- resource usage: collected on a thread that may block --- */
 
 struct stats_request {
@@ -327,7 +301,7 @@ static bool stats_path(struct kubelet *k, struct httpd_request *r, const char *p
                                         [CADVISOR] = "/metrics/cadvisor", [OWN] = "/metrics",
                                         [PROBES] = "/metrics/probes", [SLIS] = "/metrics/slis"};
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
-        if (!paths[i] || strcmp(path, paths[i]) != 0)
+        if (!paths[i] || (strcmp(path, paths[i]) != 0 && !(i == SUMMARY && same_text(path, "/stats/summary/"))))
             continue;
         struct stats_request *j = mem_alloc(sizeof(*j));
         j->k = k;
@@ -355,6 +329,12 @@ static void serve_sockets(void *arg)
     sockets_serve(j->k, j->request, httpd_path(j->request) + strlen("/podSockets/"));
 }
 
+static void serve_running_pods(void *arg)
+{
+    cleanup_free struct asked *j = arg;
+    pod_lists_serve_running(j->k, j->request);
+}
+
 static char *configz; /* set before the server starts */
 
 static void serve_zpage(struct httpd_request *r)
@@ -363,24 +343,19 @@ static void serve_zpage(struct httpd_request *r)
     zpage_reply(&page, r);
 }
 
-static bool is_get(const struct httpd_request *r)
-{
-    return strcmp(httpd_method(r), "GET") == 0 || strcmp(httpd_method(r), "HEAD") == 0;
-}
-
 /* What reaches into containers or reads logs. False if the request is for something else. */
 static bool dispatch_debugging(struct kubelet *k, struct httpd_request *r)
 {
     const char *path = httpd_path(r);
     if (stream_serve(k, r))
         return true;
-    if (!is_get(r))
-        return false;
     if (strncmp(path, "/containerLogs/", 15) == 0)
         container_logs(k, r, path + 15);
     else if (strncmp(path, "/podSockets/", 12) == 0)
         pool_run(answering, serve_sockets, mem_dup(&(struct asked){k, r}, sizeof(struct asked)));
-    else if (reading_node_logs && (strcmp(path, "/logs") == 0 || strncmp(path, "/logs/", 6) == 0))
+    else if (same_text(path, "/runningpods/"))
+        pool_run(answering, serve_running_pods, mem_dup(&(struct asked){k, r}, sizeof(struct asked)));
+    else if (reading_node_logs && strncmp(path, "/logs/", 6) == 0)
         pool_run(reading_node_logs, serve_node_logs, r);
     else if (configz && strcmp(path, "/configz") == 0)
         httpd_reply(r, 200, "application/json", configz, strlen(configz));
@@ -391,25 +366,36 @@ static bool dispatch_debugging(struct kubelet *k, struct httpd_request *r)
     return true;
 }
 
+/* The methods for the paths that begin with this element; NULL for any. */
+static const char *allowed_methods(const char *first)
+{
+    if (one_of(first, "pods,runningpods,containerLogs,podSockets,logs"))
+        return "GET";
+    return one_of(first, "exec,attach,portForward,stats") ? "GET,POST" : same_text(first, "run") ? "POST" : NULL;
+}
+
 static void dispatch(struct kubelet *k, struct httpd_request *r, bool with_debugging)
 {
-    const char *path = httpd_path(r);
-    if (with_debugging && dispatch_debugging(k, r))
-        return;
-    const char *relative = path + (*path == '/');
+    const char *path = httpd_path(r), *relative = path + (*path == '/');
     cleanup_free char *first = mem_strndup(relative, strcspn(relative, "/"));
-    if (!with_debugging && one_of(first, "exec,attach,portForward,containerLogs,podSockets,logs")) {
+    const char *methods = allowed_methods(first);
+    if (!with_debugging && one_of(first, "run,exec,attach,portForward,containerLogs,podSockets,logs,runningpods")) {
         reply_text(r, 405, "Debug endpoints are disabled.\n");
-    } else if (!is_get(r)) {
+    } else if (methods && !one_of(httpd_method(r), methods)) {
         reply_text(r, 405, "405: Method Not Allowed");
-    } else if (strcmp(path, "/pods") == 0 || strcmp(path, "/pods/") == 0) {
-        list_pods(k, r);
-    } else if (stats_path(k, r, path)) {
+    } else if (one_of(path, "/logs,/runningpods,/stats")) {
+        cleanup_free char *location = mem_printf("%s/%s%s", path, *httpd_query_string(r) ? "?" : "", httpd_query_string(r));
+        cleanup_free char *text = mem_printf("<a href=\"%s/\">Moved Permanently</a>.\n\n", path);
+        httpd_add_header(r, "Location", location);
+        httpd_reply(r, 301, "text/html; charset=utf-8", text, strlen(text));
+    } else if ((with_debugging && dispatch_debugging(k, r)) || stats_path(k, r, path)) {
         return;
-    } else if (strcmp(path, "/healthz") == 0 || strcmp(path, "/livez") == 0 || strcmp(path, "/readyz") == 0) {
-        reply_text(r, 200, "ok");
+    } else if (one_of(path, "/pods,/pods/")) {
+        pod_lists_serve_all(k, r);
+    } else if (one_of(path, "/healthz,/healthz/ping")) {
+        reply_text(r, 200, same_text(path, "/healthz") && httpd_query(r, "verbose") ? "[+]ping ok\nhealthz check passed\n" : "ok");
     } else {
-        reply_text(r, 404, "404 page not found\n");
+        reply_text(r, 404, methods ? NO_SUCH_ROUTE : "404 page not found\n");
     }
 }
 
