@@ -49,21 +49,41 @@ static void send_all(struct httpd_request *r, int fd)
     httpd_stream_end(s);
 }
 
-/* One name to a line, as plain text: names are not ours, and must not become markup. */
+/* Names are not ours, and must not become markup. */
+static void add_link(struct buf *page, const char *name, const char *suffix)
+{
+    buf_adds(page, "<a href=\"");
+    buf_add_urlencoded(page, name);
+    buf_printf(page, "%s\">", suffix);
+    for (const char *c = name; *c; c++) {
+        const char *entity = *c == '<' ? "&lt;" : *c == '>' ? "&gt;" : *c == '&' ? "&amp;" : NULL;
+        buf_add(page, entity ? entity : c, entity ? strlen(entity) : 1);
+    }
+    buf_printf(page, "%s</a>\n", suffix);
+}
+
 static void send_directory(struct httpd_request *r, int fd)
 {
+    const char *path = httpd_raw_path(r);
+    if (path[strlen(path) - 1] != '/') { /* the links are relative */
+        cleanup_free char *location = mem_printf("%s/", strrchr(path, '/') + 1);
+        httpd_add_header(r, "Location", location);
+        httpd_reply(r, 301, PLAIN_TEXT, "", 0);
+        return;
+    }
     struct dirent **entries = NULL;
     int count = scandirat(fd, ".", &entries, NULL, alphasort);
-    cleanup_buf struct buf text = {0};
+    cleanup_buf struct buf page = {0};
+    buf_adds(&page,
+             "<!doctype html>\n<meta name=\"viewport\" content=\"width=device-width\">\n<pre>\n");
     for (int i = 0; i < count; i++) {
-        const char *name = entries[i]->d_name;
-        if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0)
-            buf_printf(&text, "%s%s\n", name, entries[i]->d_type == DT_DIR ? "/" : "");
+        if (!one_of(entries[i]->d_name, ".,.."))
+            add_link(&page, entries[i]->d_name, entries[i]->d_type == DT_DIR ? "/" : "");
         free(entries[i]);
     }
     free(entries);
-    httpd_add_header(r, "X-Content-Type-Options", "nosniff");
-    httpd_reply(r, 200, PLAIN_TEXT, buf_str(&text), text.len);
+    buf_adds(&page, "</pre>\n");
+    httpd_reply(r, 200, "text/html; charset=utf-8", page.data, page.len);
 }
 
 static int open_log(const char *path)

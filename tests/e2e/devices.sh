@@ -104,7 +104,7 @@ check_equal "and gets it back" "$all_cpus" "$(eventually_output 15 "$all_cpus" c
 
 logs() { k get --raw "/api/v1/nodes/worker-1/proxy/logs/$1"; }
 on worker-1 sh -c 'echo a line >/var/log/e2e-devices; ln -sf ../../etc/passwd /var/log/e2e-devices.link'
-check_output "the node's log directory is listed" '^pods/$' logs ''
+check_output "the node's log directory is listed" '^<a href="pods/">pods/</a>$' logs ''
 check_equal "a file is served" "a line" "$(logs e2e-devices)"
 check_equal "also to a query" "a line" "$(logs '?query=/e2e-devices')"
 check_equal "and to one for a service without a journal" "a line" "$(logs '?query=e2e-devices')"
