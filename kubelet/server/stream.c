@@ -1,4 +1,4 @@
-/* /exec/<namespace>/<pod>[/<uid>]/<container>, /attach/... alike, /portForward/<namespace>/<pod>[/<uid>].
+/* /exec/<namespace>/<pod>[/<uid>]/<container>, /attach/... and /run/... alike, /portForward/<namespace>/<pod>[/<uid>].
  *
  * Each runs on a thread of its own, not on the pool's: pods that are exec'ed into without end must never keep the kubelet
  * from its work, so there is a limit of their own, too. */
@@ -20,7 +20,7 @@ enum { PORTS_MAX = 128 }; /* each takes two of a WebSocket's 256 channels */
 
 static atomic_int running;
 
-enum stream_kind { STREAM_EXEC, STREAM_ATTACH, STREAM_PORT_FORWARD };
+enum stream_kind { STREAM_EXEC, STREAM_ATTACH, STREAM_PORT_FORWARD, STREAM_RUN };
 
 struct stream {
     struct kubelet *kubelet;
@@ -72,13 +72,13 @@ static void reply_failure(struct httpd_request *r, const struct error *err)
 static bool flag(const struct httpd_request *r, const char *name)
 {
     const char *text = httpd_query(r, name);
-    return text && (strcmp(text, "1") == 0 || strcmp(text, "true") == 0);
+    return text && strcmp(text, "1") == 0;
 }
 
 /* With SPDY, also inside a WebSocket, each stream names its port instead. */
 static bool read_ports(const struct stream *s, int32_t *ports, size_t *count, struct error **err)
 {
-    if (s->codec || strcasecmp(httpd_header(s->request, "Upgrade"), "websocket") != 0)
+    if (s->codec || !tunnel_wanted(s->request) || strcasecmp(httpd_header(s->request, "Upgrade"), "websocket") != 0)
         return true;
     const char *values[PORTS_MAX + 1];
     size_t n = httpd_query_all(s->request, "port", values, ARRAY_LEN(values));
@@ -88,6 +88,10 @@ static bool read_ports(const struct stream *s, int32_t *ports, size_t *count, st
     }
     for (size_t i = 0; i < n && i < ARRAY_LEN(values); i++) {
         cleanup_json cJSON *list = cJSON_CreateArray();
+        if (!*values[i]) {
+            error_set(err, 400, "BadRequest", "query parameter \"port\" cannot be empty");
+            return false;
+        }
         if (!port_list_append(list, values[i], err)) {
             error_wrap(err, "unable to parse \"%s\" as a port", values[i]);
             return false;
@@ -109,11 +113,11 @@ static bool read_ports(const struct stream *s, int32_t *ports, size_t *count, st
 }
 
 /* The id of the running container, or of the sandbox. The caller's; NULL with an error. */
-static char *find_target(const struct stream *s, struct error **err)
+static char *find_target(struct stream *s, struct error **err)
 {
     cleanup_pod struct pod *p = pods_find(s->kubelet, s->ns, s->pod);
     if (!p || (s->uid && strcmp(s->uid, p->uid) != 0)) {
-        error_set(err, 404, "NotFound", "pod does not exist");
+        error_set(err, 404, "NotFound", p ? "pod not found" : "pod does not exist");
         return NULL;
     }
     char *id = NULL;
@@ -123,29 +127,41 @@ static char *find_target(const struct stream *s, struct error **err)
         if (sandbox && sandbox->ready)
             id = mem_strdup(sandbox->id);
         else
-            error_set(err, 500, "", "unable to find running pod %s_%s", s->pod, s->ns);
+            error_set(err, 500, "", "pod not found (\"%s_%s\")", s->pod, s->ns);
     } else {
         const struct runtime_container *c = pod_instance(p, s->container, NULL);
         if (c && c->state == CONTAINER_RUNNING)
             id = mem_strdup(c->id);
+        else if (s->kind == STREAM_ATTACH)
+            error_set(err, 500, "", "container %s not found in pod %s_%s", s->container, s->pod, s->ns);
         else
             error_set(err, 500, "", "container not found (\"%s\")", s->container);
+        if (s->kind == STREAM_ATTACH) /* a running container cannot get or lose its terminal */
+            s->streams.tty = json_bool(pod_find_container(p->object->json, s->container, NULL), "tty", false);
     }
     pthread_mutex_unlock(&p->lock);
     return id;
 }
 
 /* Asks the runtime; where it waits for the client. */
-static char *ask_runtime(const struct stream *s, struct error **err)
+static char *ask_runtime(struct stream *s, struct error **err)
 {
     const struct httpd_request *r = s->request;
     if (s->kind != STREAM_PORT_FORWARD && !s->streams.in && !s->streams.out && !s->streams.err) {
         error_set(err, 400, "BadRequest", "you must specify at least 1 of stdin, stdout, stderr");
         return NULL;
     }
+    int32_t ports[PORTS_MAX];
+    size_t port_count = 0;
+    if (s->kind == STREAM_PORT_FORWARD && !read_ports(s, ports, &port_count, err))
+        return NULL;
     cleanup_free char *id = find_target(s, err);
     if (!id)
         return NULL;
+    if (!tunnel_wanted(r)) {
+        error_set(err, 500, "", "Upgrade request required\n");
+        return NULL;
+    }
     char *url = NULL;
     if (s->kind == STREAM_EXEC) {
         cleanup_free const char **command = mem_alloc(COMMAND_MAX * sizeof(*command));
@@ -157,11 +173,10 @@ static char *ask_runtime(const struct stream *s, struct error **err)
     } else if (s->kind == STREAM_ATTACH) {
         cri_attach(&s->kubelet->cri, id, &s->streams, &url, err);
     } else {
-        int32_t ports[PORTS_MAX];
-        size_t n = 0;
-        if (read_ports(s, ports, &n, err))
-            cri_port_forward(&s->kubelet->cri, id, ports, n, &url, err);
+        cri_port_forward(&s->kubelet->cri, id, ports, port_count, &url, err);
     }
+    if (*err && !error_is(*err, "BadRequest"))
+        (*err)->code = error_is(*err, "ResourceExhausted") ? 429 : error_is(*err, "NotFound") ? 404 : 500;
     return url;
 }
 
@@ -171,7 +186,8 @@ static void read_options(struct stream *s)
     s->streams = (struct cri_stream){.in = flag(r, "input"), .out = flag(r, "output"), .tty = flag(r, "tty")};
     s->streams.err = flag(r, "error") && !s->streams.tty; /* a terminal has one output */
     const struct translation_streams streams = {s->streams.in, s->streams.out, s->streams.err, s->streams.tty};
-    s->codec = translation_for(r, s->kind == STREAM_PORT_FORWARD ? NULL : &streams);
+    if (tunnel_wanted(r))
+        s->codec = translation_for(r, s->kind == STREAM_PORT_FORWARD ? NULL : &streams);
 }
 
 /* The runtime signs its certificate itself; that it is the runtime we know, as it gave the URL. */
@@ -199,14 +215,37 @@ static struct tunnel *open_tunnel(struct stream *s, struct error **err)
     return tunnel_open(s->request, &target, err);
 }
 
+/* /run: the words of `cmd` are separated by single spaces, without quoting. */
+static void run_command(struct stream *s, struct error **err)
+{
+    cleanup_free char *id = find_target(s, err);
+    const char *given = httpd_query(s->request, "cmd"), *command = given ? given : "";
+    cleanup_free char *words = mem_strdup(command);
+    cleanup_free const char **argv = mem_alloc((strlen(words) + 1) * sizeof(*argv));
+    size_t count = 0;
+    for (char *rest = words; rest;)
+        argv[count++] = strsep(&rest, " ");
+    cleanup_buf struct buf output = {0};
+    int code = 0;
+    if (!id || !cri_exec_sync(&s->kubelet->cri, id, argv, count, 0, &output, &code, err))
+        return;
+    cleanup_free char *failure = mem_printf("command '%s' exited with %d: %s", command, code, buf_str(&output));
+    if (code)
+        reply_text(s->request, 500, failure);
+    else
+        httpd_reply(s->request, 200, output.len ? "application/json" : "text/plain", buf_str(&output), output.len);
+}
+
 static void *run_stream_tunnel(void *arg)
 {
     struct stream *s = arg;
     cleanup_error struct error *err = NULL;
-    struct tunnel *t = open_tunnel(s, &err);
+    struct tunnel *t = s->kind == STREAM_RUN ? NULL : open_tunnel(s, &err);
     if (t)
         tunnel_run(t, s->request);
-    else
+    else if (s->kind == STREAM_RUN)
+        run_command(s, &err);
+    if (err)
         reply_failure(s->request, err);
     stream_free(s);
     atomic_fetch_sub(&running, 1);
@@ -227,7 +266,7 @@ static bool start_thread(struct stream *s)
 
 static struct stream *parse_path(const char *path)
 {
-    static const char *const kinds[] = {"/exec/", "/attach/", "/portForward/"};
+    static const char *const kinds[] = {"/exec/", "/attach/", "/portForward/", "/run/"};
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         size_t n = strlen(kinds[i]);
         if (strncmp(path, kinds[i], n) != 0)
@@ -261,12 +300,6 @@ bool stream_serve(struct kubelet *k, struct httpd_request *r)
         return false;
     s->kubelet = k;
     s->request = r;
-    bool known = strcmp(httpd_method(r), "GET") == 0 || strcmp(httpd_method(r), "POST") == 0;
-    if (!known || !tunnel_wanted(r)) {
-        reply_text(r, known ? 400 : 405, known ? "Upgrade request required" : "405: Method Not Allowed");
-        stream_free(s);
-        return true;
-    }
     if (atomic_fetch_add(&running, 1) >= STREAMS_MAX) {
         atomic_fetch_sub(&running, 1);
         reply_text(r, 429, "too many streams are open on this node");
