@@ -192,6 +192,8 @@ static cJSON *drivers_json(struct csi *c)
                 at++;
             json_array_insert(keys, at, cJSON_CreateString(t->string));
         }
+        if (!keys)
+            json_set(e, "topologyKeys", cJSON_CreateNull()); /* as the API returns it */
         if (d->max_volumes > 0)
             json_set_int(e, "allocatable.count", d->max_volumes);
         cJSON_AddItemToArray(list, e);
