@@ -130,7 +130,7 @@ class Cluster(ControlPlane):
         self.api.must("DELETE", self.api.path_of(pod))
 
     def dispatch(self, thing, is_deleted):
-        if thing["kind"] != "Node":  # it belongs to no single scenario
+        if thing["kind"] not in ("Node", "CSINode"):  # they belong to no single scenario
             super().dispatch(thing, is_deleted)
 
     def stop(self):
