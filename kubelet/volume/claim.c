@@ -27,7 +27,8 @@ static bool check_claim(const struct pod_volume *v, const cJSON *claim, struct e
         error_setf(err, "PVC was not created for pod %s/%s (pod is not owner)",
                    json_str_or(v->pod, "metadata.namespace", ""),
                    json_str_or(v->pod, "metadata.name", ""));
-    else if (v->is_starting && json_str(claim, "metadata.deletionTimestamp"))
+    else if (v->is_starting && json_str(claim, "metadata.deletionTimestamp") &&
+             !json_has_str(json_path(claim, "metadata.finalizers"), "kubernetes.io/pvc-protection"))
         error_setf(err, "PVC is being deleted");
     else if (!claim_is_bound(claim) || !same_text(json_str_or(claim, "status.phase", ""), "Bound"))
         error_setf(err, "PVC is not bound");
