@@ -127,6 +127,12 @@ static char *tokens_text(struct csi *c, const cJSON *pod, const cJSON *requests,
         json_set_str(status, "token", token);
         json_set_str(status, "expirationTimestamp", expires);
         json_map_set(all, audience, status);
+        /* Sorted, as Go prints a map. */
+        for (cJSON *other = all->child, *next; other && other != status; other = next) {
+            next = other->next;
+            if (strcmp(other->string, audience) > 0)
+                cJSON_AddItemToArray(all, cJSON_DetachItemViaPointer(all, other));
+        }
     }
     return json_text(all);
 }

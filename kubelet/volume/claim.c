@@ -157,6 +157,15 @@ bool volume_save_resolved(const struct pod_volume *v, struct error **err)
     return json_equal(saved, v->resolved) || volume_file_write(path, v->resolved, err);
 }
 
+static bool has_group(const cJSON *pod, const cJSON *gid)
+{
+    const cJSON *group;
+    cJSON_ArrayForEach (group, json_path(pod, "spec.securityContext.supplementalGroups"))
+        if (json_equal(group, gid))
+            return true;
+    return false;
+}
+
 cJSON *volumes_add_groups(const struct volume_node *n, const cJSON *pod)
 {
     cJSON *copy = NULL;
@@ -164,7 +173,8 @@ cJSON *volumes_add_groups(const struct volume_node *n, const cJSON *pod)
     cJSON_ArrayForEach (volume, json_path(pod, "spec.volumes")) {
         cleanup_json cJSON *resolved =
             volume_type_of(volume)->is_claim ? volume_resolve(n, pod, volume, NULL) : NULL;
-        if (!json_get(resolved, VOLUME_GID))
+        if (!json_get(resolved, VOLUME_GID) ||
+            has_group(copy ? copy : pod, json_get(resolved, VOLUME_GID)))
             continue;
         copy = copy ? copy : json_dup(pod);
         cJSON_AddItemToArray(json_ensure_array(copy, "spec.securityContext.supplementalGroups"),

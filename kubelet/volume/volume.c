@@ -277,8 +277,8 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
         if (!host)
             return false;
         if (subpath && *subpath) {
-            cleanup_free char *target = mem_printf("%s/pods/%s/volume-subpaths/%s/%s/%d", n->root_dir, uid, name,
-                                                   container_name, index);
+            cleanup_free char *target = mem_printf("%s/pods/%s/volume-subpaths/%s/%s/%d", n->root_dir, uid,
+                                                   json_str_or(volume, VOLUME_PV, name), container_name, index);
             cleanup_error struct error *failure = NULL;
             cleanup_free char *bound = subpath_bind(host, subpath, target, false, &failure);
             if (!bound) {
