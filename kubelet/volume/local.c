@@ -101,6 +101,17 @@ static bool propagates_to_host(const struct pod_volume *v)
     return false;
 }
 
+/* The pod's volumes that name the same claim share one mount. */
+static bool is_only_read(const struct pod_volume *v)
+{
+    const cJSON *other;
+    cJSON_ArrayForEach (other, json_path(v->pod, "spec.volumes"))
+        if (json_equal_at(other, v->declared, "persistentVolumeClaim.claimName") &&
+            !json_bool(other, "persistentVolumeClaim.readOnly", false))
+            return false;
+    return true;
+}
+
 /* After an ordinary bind, unmounting the pod's copy of a disk inside the volume would unmount the
  * disk itself. */
 static bool bind_directory(const struct pod_volume *v, const char *path, struct error **err)
@@ -111,7 +122,11 @@ static bool bind_directory(const struct pod_volume *v, const char *path, struct 
         error_set_errno(err, errno, "bind %s to %s", path, v->dir);
         return false;
     }
-    if (apply_mount_options(v->dir, json_get(v->resolved, VOLUME_MOUNT_OPTIONS), err))
+    const cJSON *given = json_get(v->resolved, VOLUME_MOUNT_OPTIONS);
+    cleanup_json cJSON *options = given ? json_dup(given) : cJSON_CreateArray();
+    if (is_only_read(v))
+        json_append_str(options, "ro"); /* so that no subPath is created either */
+    if (apply_mount_options(v->dir, options, err))
         return true;
     umount2(v->dir, MNT_DETACH);
     return false;

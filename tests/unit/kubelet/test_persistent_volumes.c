@@ -255,6 +255,11 @@ START_TEST(a_second_pod_neither_changes_the_group_nor_shares_an_exclusive_volume
     struct stat data;
     assert_setup(IN_GROUP("u", 5, ",'volumes':[{'name':'v'," READ_ONLY_CLAIM "}]"), STARTING, NULL);
     ck_assert(stat(DATA, &data) == 0 && data.st_gid == getegid());
+    ck_assert(access(MOUNT_POINT, W_OK) != 0 && volumes_teardown(&node, "u", NULL));
+    assert_setup("{'spec':{'volumes':[{'name':'v'," READ_ONLY_CLAIM
+                 "},{'name':'w','persistentVolumeClaim':{'claimName':'c'}}]}}",
+                 STARTING, NULL);
+    ck_assert_int_eq(access(MOUNT_POINT, W_OK), 0);
     assert_setup(IN_GROUP("u", 0, ""), STARTING, NULL);
     assert_setup(IN_GROUP("u", 6, ""), STARTING, NULL);
     assert_setup(IN_GROUP("u2", 6, ""), STARTING, NULL);
