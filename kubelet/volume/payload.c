@@ -35,15 +35,24 @@ static bool add_key(const cJSON *object, bool secret, const char *key, const cha
     return payload_add(out, path, buf_str(&b), b.len, mode, err);
 }
 
-static bool add_object(const struct volume_node *n, const cJSON *pod, const cJSON *source, bool secret,
-                       const char *name_field, unsigned default_mode, int64_t max_age_ms, struct payload *out,
-                       struct error **err)
+/* A running pod does not read an immutable object again, so it does not notice that it was deleted. */
+static struct kube_object *get_object(const struct pod_volume *v, const char *resource, const char *name, struct error **err)
 {
-    const char *ns = json_str_or(pod, "metadata.namespace", ""), *name = json_str_or(source, name_field, "");
+    const char *ns = json_str_or(v->pod, "metadata.namespace", "");
+    struct kube_object *known = v->is_starting ? NULL : object_cache_get(v->node->objects, resource, ns, name, INT64_MAX, NULL);
+    if (known && json_bool(known->json, "immutable", false))
+        return known;
+    kube_object_unref(known);
+    return object_cache_get(v->node->objects, resource, ns, name, v->max_age_ms, err);
+}
+
+static bool add_object(const struct pod_volume *v, const cJSON *source, bool secret, const char *name_field,
+                       unsigned default_mode, struct payload *out, struct error **err)
+{
     bool optional = json_bool(source, "optional", false);
     cleanup_error struct error *failure = NULL;
     cleanup_object struct kube_object *object =
-        object_cache_get(n->objects, secret ? "secrets" : "configmaps", ns, name, max_age_ms, &failure);
+        get_object(v, secret ? "secrets" : "configmaps", json_str_or(source, name_field, ""), &failure);
     if (!object) {
         if (failure && failure->code == 404 && optional)
             return true;
@@ -140,19 +149,20 @@ static bool add_pod_certificate(const cJSON *pod, const cJSON *volume, int index
            add_credential(pod, json_str_or(source, "certificateChainPath", ""), c.chain, mode, out, err);
 }
 
-static bool add_projected(const struct volume_node *n, const struct downward_source *downward, const cJSON *volume,
-                          unsigned mode, int64_t max_age_ms, struct payload *out, struct error **err)
+static bool add_projected(const struct pod_volume *v, unsigned mode, struct payload *out, struct error **err)
 {
-    const cJSON *e, *source;
+    const struct volume_node *n = v->node;
+    const struct downward_source *downward = v->downward;
+    const cJSON *volume = v->resolved, *e, *source;
     int index = -1;
     cJSON_ArrayForEach(e, json_path(volume, "projected.sources"))
     {
         index++;
         bool ok = true;
         if ((source = json_get(e, "configMap"))) {
-            ok = add_object(n, downward->pod, source, false, "name", mode, max_age_ms, out, err);
+            ok = add_object(v, source, false, "name", mode, out, err);
         } else if ((source = json_get(e, "secret"))) {
-            ok = add_object(n, downward->pod, source, true, "name", mode, max_age_ms, out, err);
+            ok = add_object(v, source, true, "name", mode, out, err);
         } else if ((source = json_get(e, "downwardAPI"))) {
             ok = add_downward(downward, source, mode, out, err);
         } else if ((source = json_get(e, "serviceAccountToken"))) {
@@ -161,7 +171,7 @@ static bool add_projected(const struct volume_node *n, const struct downward_sou
             ok = token && add_credential(downward->pod, json_str_or(source, "path", ""), token, mode, out, err);
         } else if ((source = json_get(e, "clusterTrustBundle"))) {
             cleanup_buf struct buf pem = {0};
-            ok = trust_bundle_read(n->objects, source, max_age_ms, &pem, err) &&
+            ok = trust_bundle_read(n->objects, source, v->max_age_ms, &pem, err) &&
                  add_credential(downward->pod, json_str_or(source, "path", ""), buf_str(&pem), mode, out, err);
         } else if ((source = json_get(e, "podCertificate"))) {
             ok = add_pod_certificate(downward->pod, volume, index, source, mode, out, err);
@@ -183,13 +193,13 @@ static unsigned default_mode_of(const cJSON *source)
 bool payload_of_config_map(const struct pod_volume *v, struct payload *out, struct error **err)
 {
     const cJSON *source = json_get(v->resolved, "configMap");
-    return add_object(v->node, v->pod, source, false, "name", default_mode_of(source), v->max_age_ms, out, err);
+    return add_object(v, source, false, "name", default_mode_of(source), out, err);
 }
 
 bool payload_of_secret(const struct pod_volume *v, struct payload *out, struct error **err)
 {
     const cJSON *source = json_get(v->resolved, "secret");
-    return add_object(v->node, v->pod, source, true, "secretName", default_mode_of(source), v->max_age_ms, out, err);
+    return add_object(v, source, true, "secretName", default_mode_of(source), out, err);
 }
 
 bool payload_of_downward_api(const struct pod_volume *v, struct payload *out, struct error **err)
@@ -201,5 +211,5 @@ bool payload_of_downward_api(const struct pod_volume *v, struct payload *out, st
 bool payload_of_projected(const struct pod_volume *v, struct payload *out, struct error **err)
 {
     const cJSON *source = json_get(v->resolved, "projected");
-    return add_projected(v->node, v->downward, v->resolved, default_mode_of(source), v->max_age_ms, out, err);
+    return add_projected(v, default_mode_of(source), out, err);
 }
