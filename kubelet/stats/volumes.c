@@ -4,6 +4,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
+#include "common/api/improvement.h"
 #include "common/api/volumes.h"
 #include "kubelet/files/mounts.h"
 #include "kubelet/kubelet.h"
@@ -49,9 +50,13 @@ static void poll_volume(struct kubelet *k, const struct pod_volume *v,
     *s = (struct said){*list, mem_strdup(v->dir), usage.fs, condition != NULL,
                        condition && *condition};
     *list = s;
-    if (s->abnormal)
-        kubelet_event(k, v->pod, NULL, "Warning", "VolumeConditionAbnormal", "Volume %s: %s",
-                      json_str_or(v->declared, "name", ""), condition);
+    if (!s->abnormal)
+        return;
+    kubelet_event(k, v->pod, NULL, "Warning", "VolumeConditionAbnormal", "Volume %s: %s",
+                  json_str_or(v->declared, "name", ""), condition);
+    kubelet_event(
+        k, v->pod, NULL, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+        "Kubernetes reports a volume's health only with the alpha feature gate CSIVolumeHealth.");
 }
 
 /* --- the volumes of a pod --- */

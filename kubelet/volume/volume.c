@@ -143,6 +143,15 @@ static bool link_device(const struct pod_volume *v, struct error **err)
     return true;
 }
 
+static void warn_of_repeated_claim(const struct pod_volume *v)
+{
+    const char *claim = json_str(v->declared, "persistentVolumeClaim.claimName");
+    for (const cJSON *other = v->declared->next; other && claim; other = other->next)
+        if (same_text(json_str_or(other, "persistentVolumeClaim.claimName", ""), claim) && is_used(v->pod, other))
+            v->node->api->event(v->node->api->userdata, v->pod, NULL, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
+                                "Two volumes of the pod name the same claim. In Kubernetes 1.34, the pod would stay in ContainerCreating.");
+}
+
 bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward, int64_t max_age_ms,
                     struct error **err)
 {
@@ -179,6 +188,8 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
             subject.max_age_ms = max_age_ms + time_monotonic_ms() - began_ms + 1;
             ok = type->setup(&subject, &failure) && link_device(&subject, &failure) && volume_save_resolved(&subject, &failure);
         }
+        if (ok && subject.is_starting)
+            warn_of_repeated_claim(&subject);
         cleanup_free char *plugin = plugin_label(volume);
         bool is_waiting = error_is(failure, CSI_NOT_ATTACHED);
         if (!is_waiting)
