@@ -199,8 +199,10 @@ void stats_write_summary(struct kubelet *k, const struct node_stats *s, bool sma
     if (!small) {
         set_network(node, s->interfaces, s->interface_count, now);
         set_fs(node, "fs", &s->nodefs, s->nodefs.used, s->nodefs.inodes_used, now);
-        if (s->imagefs.capacity)
+        if (s->imagefs.capacity) {
             set_fs(node, "runtime.imageFs", &s->imagefs, s->image_bytes, 0, now);
+            json_set(node, "runtime.containerFs", json_dup(json_path(node, "runtime.imageFs")));
+        }
         set_time(json_ensure_object(node, "rlimit"), "time", now);
         json_set_int(node, "rlimit.maxpid", s->tasks_max);
         json_set_int(node, "rlimit.curproc", s->tasks);
