@@ -11,6 +11,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/program/features.h"
 
 enum { ERROR_BODY_MAX = 10000 };
 
@@ -18,6 +19,7 @@ struct log_options {
     const char *container, *since_time;
     bool follow, previous, timestamps;
     int64_t tail, since, limit; /* -1: not given */
+    const char *stream;
 };
 
 /* --- what is asked for --- */
@@ -42,6 +44,7 @@ static bool parse_options(struct write *w, struct log_options *o, struct error *
     *o = (struct log_options){
         .container = httpd_query(http, "container"),
         .since_time = httpd_query(http, "sinceTime"),
+        .stream = httpd_query(http, "stream"),
         .follow = query_bool(http, "follow"),
         .previous = query_bool(http, "previous"),
         .timestamps = query_bool(http, "timestamps"),
@@ -61,8 +64,11 @@ static bool parse_options(struct write *w, struct log_options *o, struct error *
     if (o->since >= 0 && o->since_time && *o->since_time)
         field_forbidden(&errors, PATH_ROOT(""),
                         "at most one of `sinceTime` or `sinceSeconds` may be specified");
-    if (httpd_query(http, "stream")) /* needs the alpha feature gate PodLogsQuerySplitStreams */
+    if (o->stream && !feature_enabled(FEATURE_PodLogsQuerySplitStreams))
         field_forbidden(&errors, PATH_ROOT("stream"), "may not be specified");
+    else if (o->stream && *o->stream && strcmp(o->stream, "All") && strcmp(o->stream, "Stdout") &&
+        strcmp(o->stream, "Stderr"))
+        field_not_supported(&errors, PATH_ROOT("stream"), o->stream, "All,Stderr,Stdout");
     return field_errors_check(&errors, "", "PodLogOptions", w->name, err);
 }
 
@@ -168,6 +174,8 @@ static bool log_url(struct write *w, const struct log_options *o, struct buf *ur
     add_number(url, "sinceSeconds", o->since);
     add_number(url, "tailLines", o->tail);
     add_number(url, "limitBytes", o->limit);
+    if (o->stream && *o->stream)
+        add_parameter(url, "stream", o->stream);
     return true;
 }
 

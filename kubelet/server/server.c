@@ -12,6 +12,7 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/program/zpages.h"
+#include "common/program/features.h"
 #include "cri-client/logs.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/server/auth.h"
@@ -141,13 +142,14 @@ static bool read_log_options(struct httpd_request *r, struct log_options *o)
         reply_text(r, 400, "{\"message\": \"Unable to decode query.\"}");
     } else if (is_invalid || (has_since && seconds) || (stream && !one_of(stream, "All,Stdout,Stderr"))) {
         reply_text(r, 422, "{\"message\": \"Invalid request.\"}");
-    } else if (stream && !same_text(stream, "All")) {
+    } else if (stream && !same_text(stream, "All") && !feature_enabled(FEATURE_PodLogsQuerySplitStreams)) {
         cleanup_free char *text = mem_printf(
             "unable to return the given log stream: \"%s\". Please enable PodLogsQuerySplitStreams feature gate in kubelet", stream);
         reply_text(r, 400, text);
     } else {
         if (seconds && seconds < now_us / 1000000)
             o->since_us = now_us - seconds * 1000000;
+        o->stream = !stream ? 0 : same_text(stream, "Stdout") ? 1 : same_text(stream, "Stderr") ? 2 : 0;
         return true;
     }
     return false;
