@@ -4,6 +4,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/client/offline.h"
 #include "kubelet/metrics.h"
 #include "kubelet/pod/orphans.h"
 #include "kubelet/pod/pod.h"
@@ -80,6 +81,20 @@ static void look_again(struct pod *p)
         pod_wake_after(p, backoff_delay(5, LONGEST_MS, looks));
 }
 
+/* Just after the kubelet's start, a pod may arrive before the Node whose labels decide on its admission. */
+static bool waits_for_node(struct pod *p, const struct kube_object *o)
+{
+    enum { RETRY_MS = 200 };
+    struct node_agent *agent = __atomic_load_n(&p->kubelet->agent, __ATOMIC_ACQUIRE);
+    if (!agent || p->is_static || p->sandboxes.count || offline_is_active() ||
+        (!json_path(o->json, "spec.nodeSelector") && !json_path(o->json, "spec.affinity.nodeAffinity")))
+        return false;
+    cleanup_object struct kube_object *node = p->kubelet->node_object(agent);
+    if (!node)
+        pod_wake_after(p, RETRY_MS);
+    return !node;
+}
+
 void pod_sync(struct pod *p)
 {
     struct kubelet *k = p->kubelet;
@@ -106,6 +121,8 @@ void pod_sync(struct pod *p)
     }
     bool deleting = json_str(o->json, "metadata.deletionTimestamp") != NULL;
     if (!deleting && !removed && !p->end_phase && !pod_is_terminal(o->json) && !p->terminating) {
+        if (!p->admitted && waits_for_node(p, o))
+            return;
         if (!p->admitted && !pods_admit(p, o)) {
             pod_update_status(p, o);
             return; /* it comes back when its phase is known to the API; nothing of it runs here */
