@@ -3,6 +3,7 @@
  * container's end, a finished pod's IP) comes from the old status. */
 #include "common/pod/status.h"
 #include "common/api/pod_qos.h"
+#include "common/api/quantity.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -74,6 +75,13 @@ static void set_resources(cJSON *o, const cJSON *spec, const cJSON *applied)
         json_set(o, "allocatedResources", json_dup(requests));
     const cJSON *actual = applied ? applied : resources;
     json_set(o, "resources", cJSON_IsObject(actual) ? json_dup(actual) : cJSON_CreateObject());
+    struct quantity limit; /* Kubernetes reads it back from the runtime, in bytes */
+    if (json_path(o, "state.running") &&
+        quantity_parse(json_str_or(actual, "limits.memory", ""), &limit)) {
+        char text[QUANTITY_TEXT_MAX];
+        limit.format = QUANTITY_BINARY_SI;
+        json_set_str(o, "resources.limits.memory", quantity_print(limit, text));
+    }
 }
 
 static void set_volume_mounts(cJSON *o, const cJSON *spec, bool recursive_read_only)

@@ -2,6 +2,7 @@
  * Deferred or Infeasible), then applied to each container by a CRI update or a restart. There is no
  * checkpoint file: a restarted kubelet recovers both from the pod's reported status. */
 #include "kubelet/pod/resize.h"
+#include "common/api/quantity.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -20,9 +21,17 @@ static bool same_resources(const cJSON *a, const cJSON *b)
     static const char *const kinds[] = {"requests", "limits"};
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         const cJSON *x = json_get(a, kinds[i]), *y = json_get(b, kinds[i]);
-        bool no_x = !cJSON_GetArraySize(x), no_y = !cJSON_GetArraySize(y);
-        if (no_x != no_y || (!no_x && !json_equal(x, y)))
+        if (cJSON_GetArraySize(x) != cJSON_GetArraySize(y))
             return false;
+        const cJSON *amount;
+        cJSON_ArrayForEach(amount, x) /* by value: the status may spell it otherwise than the spec */
+        {
+            struct quantity one, other;
+            if (!json_equal(amount, json_get(y, amount->string)) &&
+                !(cJSON_IsString(amount) && quantity_parse(amount->valuestring, &one) && json_map_str(y, amount->string) &&
+                  quantity_parse(json_map_str(y, amount->string), &other) && one.nano == other.nano))
+                return false;
+        }
     }
     return true;
 }
