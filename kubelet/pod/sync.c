@@ -1,4 +1,6 @@
-/* One pass over a pod: look at what is, decide what it should be, take the next steps, report. */
+/* One sync of a pod: reads its state from the runtime, admits it if it is new, checks its deadline,
+ * and then either starts its containers (containers.c) or terminates it (terminate.c). Finally it
+ * reports the status and starts the probes. */
 #include "common/json/json.h"
 #include "common/base/backoff.h"
 #include "common/base/log.h"
