@@ -10,7 +10,8 @@ from session import Player
 
 from .lag import Lag
 
-INSPECT = """id; hostname; pwd; umask; grep -E '^(Cap|NoNewPrivs|Seccomp:)' /proc/self/status; cat /etc/hosts /etc/resolv.conf
+INSPECT = """id; hostname; pwd; umask; grep -E '^(Cap|NoNewPrivs|Seccomp:)' /proc/self/status; cat /etc/hosts
+grep -v ^options /etc/resolv.conf; grep ^options /etc/resolv.conf | xargs -n 1 | sort
 stat -c '%n %a %u %g' /etc/hosts /dev/termination-log; env | sort
 awk '$2 !~ "^/(proc|sys)/" {print $2, substr($4, 1, 2)}' /proc/mounts | sort"""
 
