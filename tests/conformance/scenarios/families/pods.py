@@ -51,7 +51,8 @@ class Life:
         return {"run": "touch /tmp/bad", "in": "Pod/a", "container": container["name"]}
 
     def change_image(self, field, container):
-        return patch({field: [{"name": container["name"], "image": self.random.choice(["app:2", f"$ID/{container['name']}:2"])}]})
+        image = self.random.choice(["app:2", f"$ID/{container['name']}:2"])
+        return patch({field: [{"name": container["name"], "image": "app:2" if "imagePullPolicy" in container else image}]})
 
     def resize(self, field, container):
         container["resources"] = SIZE

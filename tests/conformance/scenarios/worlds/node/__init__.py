@@ -72,7 +72,8 @@ class Cluster(ControlPlane):
     def flags(self, component):
         if component == "kubelet":
             own = ["--emulated-version=1.34", "--cni-conf-dir=", "--wait-for-network-policy=false"] if self.is_skiff else []
-            return [f"--config={self.directory}/kubelet.json", f"--kubeconfig={self.kubeconfig}", f"--node-ip={self.node_ip}", "--v=2", *own]
+            return [f"--config={self.directory}/kubelet.json", f"--kubeconfig={self.kubeconfig}", f"--node-ip={self.node_ip}",
+                    "--v=2", *own]
         client = [f"--kubelet-client-certificate={self.pki}/admin.crt", f"--kubelet-client-key={self.pki}/admin.key",
                   "--kubelet-preferred-address-types=InternalIP"]
         return super().flags(component) + (client if component == "apiserver" else [])
@@ -116,10 +117,10 @@ class Cluster(ControlPlane):
         super().start()
 
     def wait_until_working(self, component):
-        """A kubelet works when it refuses a pod that is meant for another node."""
+        """A kubelet works when it refuses a pod that is meant for another OS."""
         if component != "kubelet":
             return super().wait_until_working(component)
-        spec = {"containers": [{"name": "c", "image": "none"}], "nodeName": "node", "nodeSelector": {"scenario": "none"}}
+        spec = {"containers": [{"name": "c", "image": "none"}], "nodeName": "node", "os": {"name": "windows"}}
 
         def is_ready():
             node = self.api.call("GET", "/api/v1/nodes/node")[1]

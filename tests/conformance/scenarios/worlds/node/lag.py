@@ -30,10 +30,10 @@ class Lag(Player):
         stopped = self.ended | {call.request["container_id"] for call in own if call.name == "StopContainer"}
         is_idle = {at(each, "state.waiting.reason") for each in containers} <= {None, "ContainerCreating", "PodInitializing"}
         has_failed = ("Pod", name, "Failed", "Warning") in self.objects.events
-        return ("startTime" not in status or "deletionTimestamp" in metadata
-                or status.get("observedGeneration", metadata["generation"]) != metadata["generation"]
-                or not set(started.values()) <= reported.keys() or any("running" in reported.get(each, {}) for each in stopped)
-                or is_idle and has_failed and any("waiting" in each["state"] for each in containers))
+        return any(["startTime" not in status, "deletionTimestamp" in metadata,
+                    status.get("observedGeneration", metadata["generation"]) != metadata["generation"],
+                    not set(started.values()) <= reported.keys(), any("running" in reported.get(each, {}) for each in stopped),
+                    is_idle and has_failed and any("waiting" in each["state"] for each in containers)])
 
     def act(self):
         now = time.monotonic()
