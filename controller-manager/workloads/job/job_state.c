@@ -71,9 +71,12 @@ static void read_pod(struct job_state *s, struct job_pod *p, const cJSON *pod,
     p->succeeded = well && p->record != RECORDED_FAILED;
     p->failed = !well && (terminal || (deleting && !s->only_failed));
     const cJSON *policy = json_get(s->spec, "podFailurePolicy");
+    /* An eviction marks a pod that was counted long ago just before deleting it, which
+     * Kubernetes' controller is too slow to see. */
+    bool may_fail_job = p->failed && (p->tracked || !condition_is(pod, "DisruptionTarget", "True"));
     if (policy && !well)
         p->failure = pod_failure_by_policy(
-            policy, pod, p->failed && !s->failure_message ? &s->failure_message : NULL);
+            policy, pod, may_fail_job && !s->failure_message ? &s->failure_message : NULL);
 }
 
 static int by_index(const void *a, const void *b)
