@@ -77,7 +77,7 @@ done
 check_fails "nor on the node" 'Read-only file system' on $HOST sh -c "touch /var/lib/kubelet/pods/$(uid_of shows)/volumes/kubernetes.io~image/one/new"
 comes_to "an event tells of the image" 'Pulled.*"skiff.local/e2e-two:1" already present' kn describe pod shows
 pod nowhere '[{name: v, image: {reference: "skiff.local/e2e-one:1"}}]' '[{name: v, mountPath: /v, subPath: none}]'
-check_output "a subPath that the image does not have" 'failed to prepare subPath for volumeMount "v"' eventually_output 15 'prepare subPath' kn describe pod nowhere
+check_output "a subPath that the image does not have" 'failed to create subPath directory for volumeMount "v"' eventually_output 15 'create subPath' kn describe pod nowhere
 kn delete pod nowhere --wait=false >/dev/null
 
 # --- an image that comes late
