@@ -94,10 +94,11 @@ step_way_out() {
     comes_to "a long DNS answer arrives whole" '^200$' as_user 'skiff host worker-1 getent ahostsv4 many.example | grep -c STREAM'
     check_output "the computer reaches a link-local server" 'the web sees' as_user 'curl -sS http://169.254.7.7/'
     check_output "and its own private one" '^private$' as_user 'curl -sS http://127.0.0.1:9000/'
-    for address in 169.254.7.7 {10.89.2.2,10.89.2.3,10.89.0.2,'[fd00::2]',192.0.2.10}:9000 10.96.200.1; do
+    for address in 169.254.7.7 {10.89.2.2,10.89.2.3,10.89.0.2,'[fd00::2]',192.0.2.10}:9000; do
         check_fails "a pod does not reach $address" "can't connect" from_pod "$address"
     done
     check_fails "nor a pod's address that no node has" "can't connect|exit code 143" in_pod 'timeout 2 wget -qO- http://10.244.200.1/'
+    check_fails "nor an address that no Service has" "exit code 143" in_pod 'timeout 2 wget -qO- http://10.96.200.1/'
     check_equal "no packet of the sandbox's ranges has left" 0 "$(packets leaked)"
 
     as_root 'cp -a /etc/resolv.conf /root/resolv.conf && printf "nameserver 127.0.0.9\nnameserver 198.51.100.1\n" >/etc/new && mv /etc/new /etc/resolv.conf
