@@ -230,6 +230,14 @@ struct kube_object *pod_allocate(struct pod *p, const struct kube_object *o)
     return kube_object_ref((struct kube_object *)o);
 }
 
+struct kube_object *pod_as_allocated(struct pod *p, const struct kube_object *o)
+{
+    pthread_mutex_lock(&p->lock);
+    cJSON *copy = p->effective ? with_allocation(p, o) : NULL;
+    pthread_mutex_unlock(&p->lock);
+    return copy ? kube_object_new(copy) : kube_object_ref((struct kube_object *)o);
+}
+
 /* What the container runs with; where that is not known, what it was given. */
 static const cJSON *held_by_container(const struct pod *p, const char *name)
 {
@@ -480,6 +488,9 @@ void resize_status(const struct pod *p, cJSON *status, int64_t now)
         json_set(status, "allocatedResources", json_dup(requests));
     if (has_fields && cJSON_GetArraySize(p->applied))
         json_set(status, "resources", json_dup(p->applied));
+    const char *phase = json_str_or(status, "phase", "");
+    if (strcmp(phase, "Succeeded") == 0 || strcmp(phase, "Failed") == 0)
+        return; /* a finished pod is not resized any more */
     if (p->resize_reason)
         add_resize_condition(p, status, "PodResizePending", p->resize_reason, p->resize_message,
                              now);

@@ -7,6 +7,8 @@
 /* The pod as it runs: its object, but with the resources that are allocated to it. Accepts a resize
  * that fits the node, otherwise notes why it waits. A reference. Called by the worker. */
 struct kube_object *pod_allocate(struct pod *p, const struct kube_object *o);
+/* The same for a pod that is ending: a resize that is still pending stays unallocated. */
+struct kube_object *pod_as_allocated(struct pod *p, const struct kube_object *o);
 /* Brings a running container to what is allocated. True: nothing is left to do. False: it is being
  * restarted, or the runtime refused. */
 bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_container_state *s,

@@ -135,8 +135,8 @@ void pod_sync(struct pod *p)
     cleanup_object struct kube_object *run = NULL; /* the pod with the resources that it was given */
     if (deleting || removed || p->end_phase || p->terminating || pod_is_terminal(o->json) || pod_is_done(p, o)) {
         ending = true;
-        run = kube_object_ref(o);
-        pod_sync_terminating(p, o);
+        run = pod_as_allocated(p, o);
+        pod_sync_terminating(p, run);
     } else {
         run = pod_allocate(p, o);
         if (!pod_sync_suspending(p) && !restarting)
