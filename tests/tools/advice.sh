@@ -98,7 +98,8 @@ damage_store() {
 
 # The node controller would take most of a minute.
 declare_lost() {
-    k patch node "$1" --subresource status -p '{"status": {"conditions": [{"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown"}]}}'
+    k patch node "$1" --subresource status \
+        -p '{"status": {"conditions": [{"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown"}]}}'
 }
 
 # block MACHINE HOOK RULE: a firewall that Skiff cannot analyse, because it sees the packets before routing or after it.
