@@ -6,6 +6,7 @@
 #include <string.h>
 #include "common/api/improvement.h"
 #include "common/json/json.h"
+#include "common/base/legacy_address.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
@@ -34,8 +35,7 @@ struct endpoints {
 static cJSON *endpoint_address(const cJSON *pod, const cJSON *service, const char *ip)
 {
     cJSON *a = cJSON_CreateObject();
-    char text[ADDRESS_TEXT_MAX];
-    json_map_set_str(a, "ip", canonical_ip(ip, text));
+    json_map_set_str(a, "ip", CANONICAL_ADDRESS(ip));
     const char *hostname = pod_endpoint_hostname(pod, service),
                *node = json_str_or(pod, "spec.nodeName", "");
     if (hostname)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
+#include "common/base/legacy_address.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "controller-manager/framework/claim.h"
@@ -78,8 +79,7 @@ static cJSON *slice_endpoint(const cJSON *service, const cJSON *pod, const cJSON
     bool ready =
         json_bool(service, "spec.publishNotReadyAddresses", false) || (serving && !terminating);
     cJSON *e = cJSON_CreateObject();
-    char text[ADDRESS_TEXT_MAX];
-    json_append_str(json_ensure_array(e, "addresses"), canonical_ip(ip, text));
+    json_append_str(json_ensure_array(e, "addresses"), CANONICAL_ADDRESS(ip));
     json_set_bool(e, "conditions.ready", ready);
     json_set_bool(e, "conditions.serving", serving);
     json_set_bool(e, "conditions.terminating", terminating);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
+#include "common/base/legacy_address.h"
 #include "common/base/mem.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/services/service_changes.h"
@@ -106,8 +107,7 @@ static size_t add_addresses(struct wanted wanted[2], const cJSON *subset)
         cJSON_ArrayForEach (address, json_get(subset, address_lists[list])) {
             if (seen++ >= MAX_MIRRORED_PER_SLICE)
                 continue;
-            char text[ADDRESS_TEXT_MAX];
-            const char *ip = canonical_ip(json_str_or(address, "ip", ""), text);
+            const char *ip = CANONICAL_ADDRESS(json_str_or(address, "ip", ""));
             struct wanted *w = &wanted[strchr(ip, ':') != NULL];
             ARRAY_GROW(w->items, w->count);
             w->items[w->count++] = (struct slice_endpoint){.endpoint = slice_endpoint(address, ip, !list),

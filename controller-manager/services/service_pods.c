@@ -2,7 +2,6 @@
  * EndpointSlices. The pods come from the informer's index of labels (pod_index.h), and
  * service_changes.c goes the other way, from a changed pod to its Services. */
 #include "controller-manager/services/service_pods.h"
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
@@ -75,16 +74,6 @@ bool pod_target_port(const cJSON *pod, const cJSON *service_port, int64_t *port)
     if (*port == 0)
         *port = json_int(service_port, "port", 0);
     return *port > 0;
-}
-
-const char *canonical_ip(const char *ip, char out[ADDRESS_TEXT_MAX])
-{
-    struct address parsed = {.family = AF_INET};
-    uint8_t *b = parsed.bytes; /* IPv4 may have leading zeros */
-    if (sscanf(ip, "%hhu.%hhu.%hhu.%hhu", b, b + 1, b + 2, b + 3) != 4 && !address_parse(ip, &parsed))
-        return ip;
-    parsed = address_from_bytes(parsed.family, parsed.bytes);
-    return address_text(&parsed, out);
 }
 
 const char *pod_ip(const cJSON *pod, const char *family)

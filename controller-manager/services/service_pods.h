@@ -3,7 +3,6 @@
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
-#include "common/base/address.h"
 #include "controller-manager/framework/controller.h"
 
 /* Marks Endpoints that are a lock for leader election, and belong to no Service. */
@@ -16,8 +15,6 @@ void service_pods(const cJSON *service, struct informer *pods, struct kube_objec
 bool service_selects(const cJSON *service, const cJSON *pod);
 /* The port of a pod that a Service port leads to; false when the pod has none of that name. */
 bool pod_target_port(const cJSON *pod, const cJSON *service_port, int64_t *port);
-/* The form that EndpointSlices require, in `out`; or `ip` itself if that is no address. */
-const char *canonical_ip(const char *ip, char out[ADDRESS_TEXT_MAX]);
 /* The pod's first address of a family ("IPv4", "IPv6"), or NULL. */
 const char *pod_ip(const cJSON *pod, const char *family);
 /* IPv4 when the Service does not say. index 0 or 1; NULL when there is no such. */
