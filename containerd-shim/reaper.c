@@ -1,5 +1,6 @@
 #include "containerd-shim/reaper.h"
 #include "common/base/mem.h"
+#include "common/program/crash.h"
 #include "containerd-shim/runtime.h"
 #include <errno.h>
 #include <signal.h>
@@ -88,6 +89,7 @@ void reaper_init(void (*stop)(void))
      * them. */
     sigset_t all, ours;
     sigfillset(&all);
+    crash_remove_fatal_signals(&all);
     sigprocmask(SIG_SETMASK, &all, NULL);
     sigemptyset(&ours);
     sigaddset(&ours, SIGCHLD);

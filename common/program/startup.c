@@ -5,6 +5,7 @@
 #include <sys/single_threaded.h>
 #include <unistd.h>
 #include "common/program/crash.h"
+#include "common/program/signal_stack.h"
 
 /* Libraries such as GnuTLS free their state at exit, although other threads may still use it. This
  * handler runs after the program's own and before the libraries' destructors. */
@@ -20,5 +21,6 @@ static void skip_destructors(int status, void *unused)
 __attribute__((constructor)) static void start_program(void)
 {
     on_exit(skip_destructors, NULL);
+    signal_stack_install();
     crash_reporting_start();
 }
