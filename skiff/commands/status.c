@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/program/component.h"
 #include "skiff/commands/command.h"
+#include "skiff/report/fault_report.h"
 #include "skiff/status/checks.h"
 
 /* Causes come before their effects, which are then skipped. */
@@ -17,7 +18,8 @@ static void (*const checks[])(struct report *) = {
 
 static bool run(const struct invocation *invocation, struct error **err)
 {
-    (void)invocation;
+    if (invocation_has(invocation, "report"))
+        return fault_report_write(invocation_option(invocation, "report"), err);
     cleanup_machine struct machine machine = {0};
     if (!machine_load(&machine, err))
         return false;
@@ -34,11 +36,16 @@ static bool run(const struct invocation *invocation, struct error **err)
 
 const struct command command_status = {
     .name = "status",
-    .usage = "",
+    .usage = "[OPTION...]",
     .summary = "Show what works and what is wrong",
     .description =
         "Checks the services, the store, the API, the nodes, the pod network, the\n"
         "certificates, the backups and the disk. The exit status is 1 if there is a problem.",
-    .examples = "sudo skiff status",
+    .examples = "sudo skiff status\nsudo skiff status --report skiff-report.txt",
+    .options =
+        (const struct command_option[]){
+            {"report", "FILE", "Write status, versions, settings and logs to a new file, or to -",
+             NULL},
+            {0}},
     .run = run,
 };

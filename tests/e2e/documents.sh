@@ -72,6 +72,7 @@ other_pages=(docs/first-application.md docs/sandbox.md
     docs/kind.md                  # tests/integration/install/kind.sh
     docs/three-nodes.md           # tests/kind/three.sh and tests/chaos/machines/three-nodes.sh
     docs/kind-reference.md        # tests/integration/install/kind.sh
+    docs/reporting.md             # tests/integration/machines/fault-report.sh
     docs/podman.md                # tests/vm/rootless.sh
     docs/crictl.md                # tests/e2e/crictl.sh
     docs/sizing.md                # has settings for real machines

@@ -54,6 +54,7 @@ comes_to "a relay that was killed comes back" 'from the pod' fetch 18080
 
 echo "-- commands"
 comes_to "status shows the hosts" 'ok +worker-2 +is switched on' deploy/skiff status
+check_output "its report has the logs of every host" '^==== .*/worker-2/.*/kubelet/current' deploy/skiff status --report -
 for command in host host-start host-stop; do
     check_fails "$command names the hosts that exist" 'no host "worker-3".*worker-1 worker-2' deploy/skiff $command worker-3
 done
