@@ -98,6 +98,7 @@ static bool configure_inside(const struct cni_config *c, const char *interface,
     for (size_t i = 0; i < c->range_count; i++)
         if (ips[i].family == AF_INET6)
             link_set("ipv6", interface, "disable_ipv6", "0");
+    link_ignore_routers(interface);
     if (!link_switch_on(&n, link.index, err))
         return false;
     for (size_t i = 0; i < c->range_count; i++) {

@@ -33,6 +33,7 @@ bool tunnel_start(struct netlink *n, const struct link *device, uint32_t mtu, in
 bool tunnel_set_addresses(struct netlink *n, const struct tunnel *t, const struct link *device,
                           struct error **err)
 {
+    link_ignore_routers(device->name);
     for (size_t i = 0; i < t->family_count; i++) {
         const struct address *ip = &t->inner[i];
         if (ip->family == AF_INET6 && !link_has_address(n, device->index, ip))

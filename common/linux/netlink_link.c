@@ -121,8 +121,8 @@ static bool mark_as_ours(struct netlink *n, const char *name)
     return netlink_exchange(n, m.header, NULL, NULL);
 }
 
-bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struct link *out,
-                        struct error **err)
+static bool start_bridge(struct netlink *n, const char *name, uint32_t mtu, struct link *out,
+                         struct error **err)
 {
     if (!link_find(n, name, out, err))
         return false;
@@ -163,6 +163,15 @@ bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struc
         return false;
     }
     return link_find(n, name, out, err);
+}
+
+bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struct link *out,
+                        struct error **err)
+{
+    if (!start_bridge(n, name, mtu, out, err))
+        return false;
+    link_ignore_routers(name);
+    return true;
 }
 
 /* Switches a port of a bridge on, in hairpin mode. On failure errno is set. */
@@ -401,6 +410,11 @@ bool link_set(const char *family, const char *interface, const char *name, const
     snprintf(path, sizeof path, "/proc/sys/net/%s/conf/%s/%s", family, interface, name);
     cleanup_close int fd = open(path, O_WRONLY | O_CLOEXEC);
     return fd >= 0 && write(fd, value, strlen(value)) > 0;
+}
+
+void link_ignore_routers(const char *interface)
+{
+    link_set("ipv6", interface, "accept_ra", "0"); /* without IPv6 there is no such setting */
 }
 
 void link_mac_text(const link_mac mac, char out[18])

@@ -32,7 +32,7 @@ bool link_list_all(struct netlink *n, struct link_list *out, struct error **err)
 bool link_find_index(struct netlink *n, unsigned index, struct link *out);
 /* An interface of that name; all zero if there is none. */
 bool link_find(struct netlink *n, const char *name, struct link *out, struct error **err);
-/* The bridge of that name, made if there is none. */
+/* The bridge of that name, made if there is none. It ignores router advertisements. */
 bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struct link *out,
                         struct error **err);
 /* A pair of interfaces: `outside`, a port of the bridge, and `inside` in the namespace `netns` (a
@@ -62,4 +62,7 @@ bool link_add_default_route(struct netlink *n, unsigned index, const struct addr
 /* Sets /proc/sys/net/<family>/conf/<interface>/<name> of this process' namespace; false if there is
  * no such setting. */
 bool link_set(const char *family, const char *interface, const char *name, const char *value);
+/* Makes the interface ignore IPv6 router advertisements, with which a pod could become the gateway
+ * of its node or of other pods (CVE-2020-10749). */
+void link_ignore_routers(const char *interface);
 void link_mac_text(const link_mac mac, char out[18]);

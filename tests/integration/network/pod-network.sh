@@ -68,6 +68,13 @@ on p1 bash -c 'echo abc >/dev/udp/10.2.0.21/8472'
 on a1 bash -c 'echo abc >/dev/udp/10.2.0.21/8472'
 comes_to "of a stranger's, a pod's and a node's packet, one arrives" 'packets 1 ' on b1 nft list counter inet t seen
 
+echo "router advertisements"
+accept_ra() { on a1 cat /proc/sys/net/ipv6/conf/{cni0,skiff-vxlan}/accept_ra | xargs; }
+check_equal "the bridge and the tunnel ignore them" "0 0" "$(accept_ra)"
+on a1 bash -c 'set_sysctl ipv6/conf/cni0/accept_ra 1; set_sysctl ipv6/conf/skiff-vxlan/accept_ra 1'
+start_proxy a1
+comes_to "also those that an earlier release created" '^0 0$' accept_ra
+
 echo "repairs"
 works_again() {
     comes_to "$1: pods reach far pods" '^p3 10.244.11.2$' get p1 10.244.21.2:8080

@@ -131,6 +131,18 @@ START_TEST(in_and_out)
 }
 END_TEST
 
+/* CVE-2020-10749. In the second run, the bridge is one that an earlier release has left. */
+START_TEST(router_advertisements_are_ignored)
+{
+    if (_i)
+        shell("ip link add cni0 up type bridge && echo 2 >/proc/sys/net/ipv6/conf/cni0/accept_ra");
+    ck_assert_str_eq(call('A', "one", netns, "{\"ranges\":[\"10.9.1.0/24\"]}"), "");
+    shell("grep -qx 0 /proc/sys/net/ipv6/conf/cni0/accept_ra");
+    shell("grep -qx 1 /proc/sys/net/ipv6/conf/veth*/disable_ipv6");
+    shell("pod grep -qx 0 /proc/sys/net/ipv6/conf/eth0/accept_ra");
+}
+END_TEST
+
 START_TEST(failure_leaves_nothing)
 {
     shell("pod ip link add eth0 type veth peer name other");
@@ -252,6 +264,7 @@ int main(void)
     tcase_set_timeout(t, 60);
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, in_and_out);
+    tcase_add_loop_test(t, router_advertisements_are_ignored, 0, 2);
     tcase_add_test(t, failure_leaves_nothing);
     tcase_add_test(t, of_another_plugin);
     tcase_add_test(t, host_ports);
