@@ -61,16 +61,17 @@ void host_port_tables_print(struct buf *out, const char *rules, bool has_fib)
         cleanup_free char *own = has_fib ? NULL : own_addresses_text(families[i]);
         cleanup_free char *local =
             own ? mem_printf("%s daddr { %s }", f, own) : mem_strdup("fib daddr type local");
-        buf_printf(
-            out,
-            "table %s host-ports {\n"
-            " chain to-pods { }\n"
-            " chain prerouting { type nat hook prerouting priority -100; %s jump to-pods; }\n"
-            " chain output { type nat hook output priority -100; %s jump to-pods; }\n"
-            " chain postrouting { type nat hook postrouting priority 100;\n"
-            "  meta mark & " HOST_PORTS_MASQUERADE " == " HOST_PORTS_MASQUERADE " masquerade\n"
-            " }\n",
-            f, local, local);
+        /* Services, at priority -100, come first, so that a pod cannot take their traffic. */
+        buf_printf(out,
+                   "table %s host-ports {\n"
+                   " chain to-pods { }\n"
+                   " chain prerouting { type nat hook prerouting priority -99; %s jump to-pods; }\n"
+                   " chain output { type nat hook output priority -99; %s jump to-pods; }\n"
+                   " chain postrouting { type nat hook postrouting priority 100;\n"
+                   "  meta mark & " HOST_PORTS_MASQUERADE " == " HOST_PORTS_MASQUERADE
+                   " masquerade\n"
+                   " }\n",
+                   f, local, local);
         /* That the host's loopback addresses lead to pods (route_localnet) must not lead pods to
          * the host's. */
         if (families[i] == AF_INET)

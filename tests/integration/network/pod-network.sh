@@ -75,6 +75,12 @@ on a1 bash -c 'set_sysctl ipv6/conf/cni0/accept_ra 1; set_sysctl ipv6/conf/skiff
 start_proxy a1
 comes_to "also those that an earlier release created" '^0 0$' accept_ra
 
+echo "host ports"
+add_pod taker a2 '{runtimeConfig: {portMappings: [{hostPort: 30080, containerPort: 8080}, {hostPort: 8080, containerPort: 8080}]}}'
+comes_to "a host port answers on the node's address" '^taker ' get router 10.1.0.12:8080
+check_output "it does not take traffic that passes through the node" '^p1 ' get p2 10.244.11.2:8080
+for client in router a2; do check_output "nor a Service's node port, asked by $client" '^p3 ' get $client 10.1.0.12:30080; done
+
 echo "repairs"
 works_again() {
     comes_to "$1: pods reach far pods" '^p3 10.244.11.2$' get p1 10.244.21.2:8080
