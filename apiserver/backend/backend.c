@@ -83,6 +83,17 @@ bool passage_write(struct passage *p, const char *bytes, size_t len)
     return httpd_stream_write_wait(p->stream, bytes, len);
 }
 
+/* A node writes its own addresses. With other characters, one could add a path or a header to the
+ * requests that carry the apiserver's credentials. */
+static char *url_of_address(const char *address, int64_t port, struct error **err)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:";
+    if (!address[strspn(address, allowed)])
+        return mem_printf(strchr(address, ':') ? "https://[%s]:%lld" : "https://%s:%lld", address, (long long)port);
+    error_set(err, 500, "InternalError", "Internal error occurred: the node's address is not an IP address or a host name");
+    return NULL;
+}
+
 static char *find_kubelet_url(struct storage *storage, const char *node_name, struct error **err)
 {
     cleanup_stored struct stored *s =
@@ -106,8 +117,7 @@ static char *find_kubelet_url(struct storage *storage, const char *node_name, st
         cJSON_ArrayForEach (a, json_path(node, "status.addresses")) {
             const char *address = json_str_or(a, "address", "");
             if (!strcmp(json_str_or(a, "type", ""), preferred[i]) && *address)
-                return mem_printf(strchr(address, ':') ? "https://[%s]:%lld" : "https://%s:%lld",
-                                  address, (long long)(port ? port : KUBELET_PORT));
+                return url_of_address(address, port ? port : KUBELET_PORT, err);
         }
     }
     error_set(err, 500, "InternalError",
