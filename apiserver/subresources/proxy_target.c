@@ -1,15 +1,17 @@
 /* Resolves the "[scheme:]name[:port]" of a proxy request to the address of a pod, a service's
  * endpoint or a node. Addresses come from objects that users write: loopback, link-local and
- * multicast ones are refused, except for a node's kubelet port, and an endpoint counts only if a
- * pod of that namespace has its IP. */
+ * multicast ones are refused, and an endpoint counts only if a pod of that namespace has its IP. */
 #include <arpa/inet.h>
+#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include "apiserver/subresources/pod_log.h"
 #include "apiserver/subresources/proxy.h"
+#include "common/api/node_nat.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/names.h"
 
 void proxy_target_clear(struct proxy_target *t)
 {
@@ -217,28 +219,44 @@ static bool find_service(struct write *w, const struct proxy_name *n, struct pro
 
 /* --- nodes --- */
 
+static bool resolves_to_allowed_addresses(const char *host)
+{
+    struct addrinfo *all = NULL;
+    if (getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &all) != 0)
+        return false;
+    bool is_allowed = true;
+    for (const struct addrinfo *a = all; a && is_allowed; a = a->ai_next) {
+        char ip[NI_MAXHOST];
+        is_allowed = getnameinfo(a->ai_addr, a->ai_addrlen, ip, sizeof ip, NULL, 0, NI_NUMERICHOST) == 0 &&
+                     proxy_address_allowed(ip);
+    }
+    freeaddrinfo(all);
+    return is_allowed;
+}
+
+/* The name of a node behind NAT is not resolved; it selects the node's tunnel. */
+static bool kubelet_host_allowed(struct write *w, const char *node_name, const char *host)
+{
+    cleanup_json cJSON *node = strcmp(host, node_name) == 0 && !is_ip(host, 0) ? get_parsed_object(w, w->r, node_name, NULL) : NULL;
+    return (node && node_is_behind_nat(node)) || resolves_to_allowed_addresses(host);
+}
+
 static bool find_node(struct write *w, const struct proxy_name *n, struct proxy_target *out,
                       struct error **err)
 {
-    char *kubelet = backend_kubelet_url(w->req->storage, n->name, err);
+    cleanup_free char *kubelet = backend_kubelet_url(w->req->storage, n->name, err);
     if (!kubelet)
         return false;
-    out->server = kubelet;
-    out->is_kubelet = true;
-    char *port = strrchr(kubelet, ':');
-    if (!*n->port || !strcmp(n->port, port + 1))
-        return true;
-    char *host = strstr(kubelet, "://") + 3;
-    *port = 0;
-    cleanup_free char *bare =
-        *host == '[' ? mem_strndup(host + 1, strlen(host) - 2) : mem_strdup(host);
-    out->is_kubelet = false;
-    if (!proxy_address_allowed(bare) || !port_is_number(n->port)) {
+    const char *start = strstr(kubelet, "://") + 3, *colon = strrchr(kubelet, ':');
+    size_t bracket = *start == '[';
+    cleanup_free char *host = mem_strndup(start + bracket, (size_t)(colon - start) - 2 * bracket);
+    out->is_kubelet = !*n->port || !strcmp(n->port, colon + 1);
+    if (out->is_kubelet ? !kubelet_host_allowed(w, n->name, host)
+                        : !proxy_address_allowed(host) || !port_is_number(n->port)) {
         api_error_bad_request(err, "address not allowed");
         return false;
     }
-    out->server = server_of(n->scheme, bare, n->port);
-    free(kubelet);
+    out->server = out->is_kubelet ? mem_strdup(kubelet) : server_of(n->scheme, host, n->port);
     return true;
 }
 
