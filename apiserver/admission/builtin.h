@@ -14,6 +14,8 @@ admission_step namespace_lifecycle_mutate;
 admission_step limit_ranger_mutate, limit_ranger_validate;
 /* Gives a new pod its account, the account's pull secrets, and the volume with its token. */
 admission_step service_account_mutate;
+/* Refuses a pod that uses Secrets which its account forbids. */
+admission_step mountable_secrets_validate;
 /* What a kubelet may write. */
 admission_step node_restriction_mutate;
 bool node_restriction_admit_token(struct admission_request *a, const char *node,
