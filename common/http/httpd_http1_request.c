@@ -34,6 +34,10 @@ static int on_header_name(http_reader *parser, const char *p, size_t n)
     struct httpd_request *r = ((struct httpd_connection *)parser->data)->http1.request;
     if (r->headers)
         return 0; /* trailers */
+    /* http_parser allows a space. A proxy might read such a name otherwise (RFC 9112 section 5.1).
+     */
+    if (memchr(p, ' ', n))
+        return -1;
     if (r->in_value || !r->header_count) {
         buf_addc(&r->text, 0);
         r->header_count++;

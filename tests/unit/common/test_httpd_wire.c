@@ -125,6 +125,7 @@ START_TEST(test_garbage_is_refused_and_harms_nobody)
         "\x16\x03\x01\x02garbage\r\n\r\n",
         "GET\r\n\r\n",
         "GET / HTTP/1.1\r\nHost: a\r\nno colon here\r\n\r\n",
+        "GET / HTTP/1.1\r\nConnection: close\r\nX-Name : value\r\n\r\n", /* CVE-2019-16276 */
         "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: -5\r\n\r\n",
         "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
         "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n",
