@@ -137,8 +137,10 @@ static bool leads_here(const struct check_http *c, const char *url)
     size_t n = (size_t)(strrchr(c->host, ':') - c->host);
     if (!host || strncmp(host + 3, c->host, n) != 0)
         return false;
-    char next = host[3 + n];
-    return !next || strchr(":/?#", next);
+    const char *rest = host + 3 + n;
+    if (*rest == ':')
+        rest += 1 + strspn(rest + 1, "0123456789");
+    return !*rest || strchr("/?#", *rest);
 }
 
 enum check_result check_http(const struct check_http *c, int64_t timeout_ms, const char *version, struct buf *message)

@@ -74,6 +74,9 @@ static void answer(struct httpd_request *r, void *userdata)
     } else if (strcmp(path, "/away") == 0) {
         httpd_add_header(r, "Location", "http://192.0.2.1/x");
         httpd_reply(r, 301, "text/plain", "", 0);
+    } else if (strcmp(path, "/disguised") == 0) {
+        httpd_add_header(r, "Location", "http://127.0.0.1:1@localhost/x");
+        httpd_reply(r, 301, "text/plain", "", 0);
     } else if (strcmp(path, "/loop") == 0) {
         httpd_add_header(r, "Location", "/loop");
         httpd_reply(r, 302, "text/plain", "", 0);
@@ -115,6 +118,8 @@ START_TEST(http)
     buf_clear(&m);
     ck_assert_int_eq(look(port, "/away", 20000, &m), CHECK_WARNING); /* it answers; where to is not asked */
     ck_assert_ptr_nonnull(strstr(buf_str(&m), "Probe terminated redirects, Response body: "));
+    buf_clear(&m);
+    ck_assert_int_eq(look(port, "/disguised", 20000, &m), CHECK_WARNING); /* it only begins like the pod's address */
     buf_clear(&m);
     ck_assert_int_eq(look(port, "/loop", 20000, &m), CHECK_FAILURE);
     ck_assert_ptr_nonnull(strstr(buf_str(&m), "/loop\": stopped after 10 redirects"));
