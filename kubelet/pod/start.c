@@ -285,7 +285,9 @@ static bool check_run_as_non_root(struct pod *p, const cJSON *pod, const cJSON *
         error_setf(err,
                    "container has runAsNonRoot and image has non-numeric user (%s), cannot verify user is non-root %s",
                    username, who);
-    return uid > 0;
+    else if (uid > INT32_MAX) /* some runtimes cut it to 32 bits, which may leave 0 */
+        error_setf(err, "container has runAsNonRoot and image has an invalid user ID (%lld) %s", (long long)uid, who);
+    return uid > 0 && uid <= INT32_MAX;
 }
 
 /* /var/log/containers/<pod>_<namespace>_<container>-<id>.log, where log collectors look. */

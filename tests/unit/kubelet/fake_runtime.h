@@ -19,6 +19,7 @@ struct fake_container {
     int state; /* as in CRI */
     int exit_code;
     int64_t created, started, finished;
+    int64_t user; /* -1: none was given */
     bool removed;
 };
 struct fake_runtime {
@@ -31,7 +32,8 @@ struct fake_runtime {
     } sandboxes[FAKE_MAX];
     struct fake_container containers[FAKE_MAX];
     int sandbox_count, container_count;
-    int64_t clock; /* ns; each creation is a little later than the one before */
+    int64_t image_user; /* of every image; 0: it names none */
+    int64_t clock;      /* ns; each creation is a little later than the one before */
     bool image_present, fail_sandbox, fail_start, down, stop_ignored;
     const char *stream_url; /* where its streaming server waits */
     const char *log;        /* where all containers write; NULL: nowhere */
@@ -213,6 +215,9 @@ static inline ProtobufCMessage *fake_image_status(const struct fake_runtime *f,
     info.key = (char *)"info";
     info.value = (char *)"{\"chainID\":\"sha256:2\"}";
     image.id = (char *)"sha256:1";
+    Runtime__V1__Int64Value user = RUNTIME__V1__INT64_VALUE__INIT;
+    user.value = f->image_user;
+    image.uid = f->image_user ? &user : NULL;
     if (f->image_present && (!f->absent || strcmp(q->image->image, f->absent) != 0)) {
         r.image = &image;
         r.info = &all;
@@ -329,6 +334,8 @@ static inline bool fake_call(void *userdata, const char *method, const ProtobufC
             c->restarts, 16, "%s",
             fake_label(q->config->annotations, q->config->n_annotations, CRI_ANNOTATION_RESTARTS));
         snprintf(c->image, 64, "%s", q->config->image->image);
+        const Runtime__V1__Int64Value *user = q->config->linux->security_context->run_as_user;
+        c->user = user ? user->value : -1;
         for (int n = 0; n < i; n++) { /* containerd's names are made of these, and free when the
                                          container is removed */
             const struct fake_container *o = &f->containers[n];

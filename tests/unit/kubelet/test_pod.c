@@ -1019,6 +1019,29 @@ START_TEST(wants_groups_that_the_runtime_cannot_keep_to)
 }
 END_TEST
 
+/* CVE-2019-11245 */
+START_TEST(keeps_the_user_of_its_image_when_it_restarts)
+{
+    runtime.image_user = 1000;
+    create(SIMPLE);
+    wait_state("status.containerStatuses", "state.running");
+    change_runtime(app_fails);
+    wait_call("Start(app) Create(app) Start(app)");
+    ck_assert_int_eq(runtime.containers[0].user, 1000);
+    ck_assert_int_eq(runtime.containers[1].user, 1000);
+}
+END_TEST
+
+/* CVE-2024-40635 */
+START_TEST(does_not_take_a_user_that_wraps_around_for_non_root)
+{
+    runtime.image_user = INT64_C(1) << 32;
+    create("{\"securityContext\":{\"runAsNonRoot\":true},\"containers\":[{\"name\":\"app\",\"image\":\"i:1\"}]}");
+    wait_event("container has runAsNonRoot and image has an invalid user ID (4294967296)");
+    ck_assert_int_eq(calls("Create("), 0);
+}
+END_TEST
+
 START_TEST(does_not_run_as_the_nodes_root)
 {
     create("{\"hostUsers\":false,\"containers\":[{\"name\":\"app\",\"image\":\"i:1\"}]}");
@@ -1131,6 +1154,8 @@ int main(void)
     tcase_add_test(t, pulls_the_image_of_a_volume);
     tcase_add_test(t, is_killed_by_its_liveness_probe);
     tcase_add_test(t, is_not_admitted);
+    tcase_add_test(t, keeps_the_user_of_its_image_when_it_restarts);
+    tcase_add_test(t, does_not_take_a_user_that_wraps_around_for_non_root);
     tcase_add_test(t, does_not_run_as_the_nodes_root);
     tcase_add_test(t, wants_groups_that_the_runtime_cannot_keep_to);
     tcase_add_test(t, runs_out_of_time);
