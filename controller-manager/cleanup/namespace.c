@@ -206,7 +206,7 @@ static void empty_namespace(struct pass *p)
     for (size_t i = 0; i < resources.count; i++)
         if (is_pods(&resources.items[i]) && deletable(&resources.items[i]))
             empty_resource(p, &resources.items[i]);
-    if (p->has_pods || p->first_failure)
+    if (p->has_pods || p->first_failure || strmap_has(&resources.failed_versions, "v1"))
         return; /* what pods may need while they end stays until they have */
     for (size_t i = 0; i < resources.count; i++) {
         const struct api_resource *r = &resources.items[i];

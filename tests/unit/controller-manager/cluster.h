@@ -314,14 +314,14 @@ static bool cluster_refuse(struct httpd_request *r, const char *prefix, int code
     return refused;
 }
 
-/* Requests that begin with this "METHOD PATH" fail with 400, which the client does not retry. */
+/* Requests that begin with this "METHOD PATH$" fail with 400, which the client does not retry. */
 static _Atomic(const char *) cluster_failing;
 static atomic_int cluster_failures;
 
 static bool cluster_fail(struct httpd_request *r)
 {
     const char *failing = cluster_failing;
-    cleanup_free char *request = mem_printf("%s %s", httpd_method(r), httpd_path(r));
+    cleanup_free char *request = mem_printf("%s %s$", httpd_method(r), httpd_path(r));
     if (!failing || strncmp(request, failing, strlen(failing)) != 0)
         return false;
     cluster_failures++;

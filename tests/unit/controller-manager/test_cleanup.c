@@ -272,6 +272,21 @@ START_TEST(a_namespace_stays_while_a_request_about_it_fails)
 }
 END_TEST
 
+/* CVE-2024-7598: NetworkPolicies are among what must outlast the pods. */
+START_TEST(nothing_goes_while_discovery_does_not_show_pods)
+{
+    struct cluster *c = new_cluster();
+    add(c, "coordination.k8s.io/v1/leases", "x/l", "{}");
+    cluster_failing = "GET /api/v1$";
+    begin_namespace_deletion(c, "'kubernetes'");
+    wait_for_retry();
+    ck_assert(is_alive(c, "coordination.k8s.io/v1/leases", "x/l"));
+    cluster_failing = NULL;
+    fake_eventually(!exists(c, NAMESPACES, "x"));
+    cluster_free(c);
+}
+END_TEST
+
 /* Another API server may still admit an object just after the deletion. */
 START_TEST(an_empty_namespace_stays_until_the_deletion_has_settled)
 {
@@ -442,6 +457,7 @@ int main(void)
     t = tcase_create("namespaces");
     tcase_set_timeout(t, 60);
     tcase_add_test(t, pods_go_first_and_the_end_of_the_last_wakes_the_controller);
+    tcase_add_test(t, nothing_goes_while_discovery_does_not_show_pods);
     tcase_add_loop_test(t, a_namespace_stays_while_a_request_about_it_fails, 0,
                         ARRAY_LEN(obstacles));
     tcase_add_loop_test(t, an_empty_namespace_stays_until_the_deletion_has_settled, 0, 2);
