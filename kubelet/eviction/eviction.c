@@ -112,7 +112,7 @@ static uint64_t container_use(const struct container_stats *c, enum eviction_sig
 
 static uint64_t pod_use(const struct pod_stats *p, enum eviction_signal s)
 {
-    uint64_t sum = 0;
+    uint64_t sum = s == SIGNAL_NODEFS ? p->file_bytes : 0;
     if (s == SIGNAL_PIDS)
         return p->m.usage.pids;
     for (size_t i = 0; i < p->container_count; i++)

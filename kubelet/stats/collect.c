@@ -62,6 +62,19 @@ static void measure_logs(const struct pod_stats *p, struct container_stats *c)
     usage_of_tree(dir, &c->log_bytes, &c->log_inodes);
 }
 
+/* These are mounted from the pod's directory, so the runtime does not count them. */
+static void measure_mounted_files(const struct kubelet *k, struct pod_stats *p)
+{
+    static const char *const names[] = {"etc-hosts", "containers"};
+    cleanup_free char *dir = volumes_pod_dir(&k->volumes, p->object->uid);
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        cleanup_free char *path = mem_printf("%s/%s", dir, names[i]);
+        uint64_t bytes, inodes;
+        usage_of_tree(path, &bytes, &inodes);
+        p->file_bytes += bytes;
+    }
+}
+
 /* --- pods --- */
 
 /* Takes what is needed from a pod, for as short as possible. */
@@ -100,6 +113,8 @@ static void measure_pod(struct kubelet *k, unsigned what, struct pod_stats *p, c
         if (what & STATS_DISK)
             measure_logs(p, &p->containers[i]);
     }
+    if (what & STATS_DISK)
+        measure_mounted_files(k, p);
     if (what & (STATS_DISK | STATS_CLAIMS))
         volume_stats_collect(k, what, p);
     if (!(what & STATS_NETWORK) || pod_host_network(p->object->json) || !sandbox)
@@ -233,7 +248,7 @@ void stats_clear(struct node_stats *s)
 
 uint64_t pod_stats_ephemeral(const struct pod_stats *p)
 {
-    uint64_t sum = 0;
+    uint64_t sum = p->file_bytes;
     for (size_t i = 0; i < p->container_count; i++)
         sum += p->containers[i].rootfs_bytes + p->containers[i].log_bytes;
     for (size_t i = 0; i < p->volume_count; i++)

@@ -58,6 +58,7 @@ struct pod_stats {
     size_t container_count;
     struct volume_stats *volumes;
     size_t volume_count;
+    uint64_t file_bytes; /* of its /etc/hosts and termination logs, which containers can write */
 };
 struct node_stats {
     int64_t boot_us;

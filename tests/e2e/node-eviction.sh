@@ -41,6 +41,10 @@ check "one that fills its emptyDir" pod fills 'command: [sh, -c, "dd if=/dev/zer
 check "one that stays below" pod modest 'command: [sh, -c, "dd if=/dev/zero of=/d/small bs=1M count=2; exec sleep 1000"]
     resources: {requests: {cpu: 10m, memory: 10Mi}, limits: {ephemeral-storage: 8Mi}}
     volumeMounts: [{name: d, mountPath: /d}]' 'volumes: [{name: d, emptyDir: {sizeLimit: 4Mi}}]' >/dev/null
+check "one that fills its /etc/hosts" pod hosts 'command: [sh, -c, "head -c 6000000 /dev/zero >>/etc/hosts; exec sleep 1000"]
+    resources: {limits: {ephemeral-storage: 4Mi}}' >/dev/null
+check "one that fills its termination log" pod last-words 'command: [sh, -c, "yes | head -c 6000000 >/dev/termination-log; exec sleep 1000"]
+    resources: {limits: {ephemeral-storage: 4Mi}}' >/dev/null
 check "the first is evicted" eventually 40 field_is writes '{.status.phase} {.status.reason}' 'Failed Evicted'
 check_output "and told why" '(Pod ephemeral local storage usage exceeds the total limit of containers 4Mi|Container main exceeded its local ephemeral storage limit "4Mi")\. ' field writes '{.status.message}'
 check "the second is evicted" eventually 30 field_is fills '{.status.phase} {.status.reason}' 'Failed Evicted'
@@ -48,7 +52,10 @@ check_output "and told why" '^Usage of EmptyDir volume "d" exceeds the limit "4M
 check_output "an event says so" 'Warning +Evicted +.*Usage of EmptyDir volume "d" exceeds the limit "4Mi"' eventually_output 5 Evicted kn get events --field-selector involvedObject.name=fills
 check_equal "the condition says who ended it" "True TerminationByKubelet" "$(field fills '{.status.conditions[?(@.type=="DisruptionTarget")].status} {.status.conditions[?(@.type=="DisruptionTarget")].reason}')"
 check "the third runs on" kn wait pod/modest --for=condition=Ready --timeout=10s
-kn delete pod writes fills --wait=false >/dev/null
+for p in hosts last-words; do
+    comes_to "the pod $p is evicted for what it wrote outside its layer" 'exceeds the total limit of containers 4Mi' field $p '{.status.message}'
+done
+kn delete pod writes fills hosts last-words --wait=false >/dev/null
 
 # --- memory: thresholds around what is free now, so that nothing needs to be used up
 meminfo() { on $HOST awk -v n="$1:" '$1 == n {print $2}' /proc/meminfo; }
