@@ -113,7 +113,13 @@ volume_pod dynamic dynamic 'securityContext: {runAsUser: 1234}'
 check "a pod that is not root runs" pods_ready dynamic
 check "and writes to its volume" kn exec dynamic -- touch /data/secret
 volume=$(kn get pvc dynamic -o jsonpath='{.spec.volumeName}')
-check_fails "other users of the node cannot see it" 'Permission denied' on worker-1 setpriv --reuid=1234 --regid=1234 --clear-groups ls "$VOLUMES/$volume"
+as_other_user() { on worker-1 setpriv --reuid=1234 --regid=1234 --clear-groups "$@"; }
+check_fails "other users of the node cannot see it" 'Permission denied' as_other_user ls "$VOLUMES/$volume"
+uid=$(kn get pod dynamic -o jsonpath='{.metadata.uid}')
+check_fails "nor the pod's other volumes" 'Permission denied' as_other_user ls "/var/lib/kubelet/pods/$uid/volumes"
+check_fails "nor its log" 'Permission denied' as_other_user cat "$(on worker-1 sh -c "ls /var/log/pods/*_$uid/*/0.log")"
+on worker-1 chmod 755 $VOLUMES
+check "volumes that an earlier release left open are closed" eventually 40 fails_with 'Permission denied' as_other_user ls "$VOLUMES/$volume"
 local_claim rescue "$VOLUMES/$volume"
 volume_pod rescue rescue
 check "a pod has the same directory through a volume of its own" pods_ready rescue
