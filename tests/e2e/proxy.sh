@@ -61,6 +61,10 @@ check_equal "a page's links lead through the proxy again" "<a href=\"$BASE/servi
 check_fails "the server hangs up" 'error trying to reach service' raw "$BASE/pods/echo/proxy/cut"
 check_output "a kubelet" 'ok' raw /api/v1/nodes/worker-1/proxy/healthz
 check_output "the same by its port" 'ok' raw /api/v1/nodes/worker-1:10250/proxy/healthz
+for path in debug/pprof/ checkpoint/marker/marker/marker; do
+    check_fails "it has no /$path" 'NotFound' raw "/api/v1/nodes/worker-1/proxy/$path"
+done
+check_lacks "and no path of a request becomes a metric's label" marker raw /api/v1/nodes/worker-1/proxy/metrics
 
 "$KUBECTL" proxy --port=18002 >/dev/null 2>&1 &
 proxy=$!

@@ -28,6 +28,16 @@ START_TEST(parses_one_document_only)
 }
 END_TEST
 
+/* CVE-2020-8564: the error about a malformed pull secret is logged. */
+START_TEST(an_error_does_not_quote_the_document)
+{
+    static const char text[] = "{\"auths\":{\"a\":{\"password\":\"private\" \"auth\":\"private\"}}}";
+    cleanup_error struct error *err = NULL;
+    ck_assert_ptr_null(json_parse(text, strlen(text), &err));
+    ck_assert_str_eq(error_message(err), "invalid character '\"' after object key:value pair");
+}
+END_TEST
+
 START_TEST(deep_nesting_is_refused)
 {
     size_t n = 1000000;
@@ -361,6 +371,7 @@ int main(void)
     tcase_add_test(t, keys_outlive_their_first_document);
     tcase_add_test(t, watch_events_lose_only_managed_fields);
     tcase_add_test(t, parses_one_document_only);
+    tcase_add_test(t, an_error_does_not_quote_the_document);
     tcase_add_test(t, deep_nesting_is_refused);
     tcase_add_loop_test(t, says_what_go_says_of_bad_json, 0, (int)ARRAY_LEN(syntax));
     tcase_add_test(t, nesting_is_bounded);

@@ -1,6 +1,7 @@
 /* Parts that need no process: paths, groups, frames, numbers. */
 #include <check.h>
 #include <string.h>
+#include <sys/stat.h>
 #include "common/base/mem.h"
 #include "containerd-shim/address.h"
 #include "containerd-shim/cgroup.h"
@@ -83,6 +84,24 @@ START_TEST(a_pod_has_one_address)
 }
 END_TEST
 
+/* CVE-2020-15257: a pod on the host's network could reach an abstract socket. */
+START_TEST(the_socket_is_a_file_for_its_owner_only)
+{
+    char dir[] = "/tmp/skiff-shim-XXXXXX", address[ADDRESS_SIZE];
+    address_of("/run/containerd/containerd.sock", "k8s.io", "pod", address);
+    ck_assert_ptr_eq(strstr(address, "unix:///run/containerd/s/"), address);
+    ck_assert_ptr_nonnull(mkdtemp(dir));
+    snprintf(address, sizeof address, ADDRESS_SCHEME "%s/socket", dir);
+    umask(0);
+    ck_assert_int_eq(close(address_listen(address, NULL)), 0);
+    struct stat st;
+    ck_assert_int_eq(stat(address + strlen(ADDRESS_SCHEME), &st), 0);
+    ck_assert_int_eq(st.st_mode, S_IFSOCK | 0700);
+    address_clean(address);
+    ck_assert_int_eq(rmdir(dir), 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("parts");
@@ -93,6 +112,7 @@ int main(void)
     tcase_add_test(t, frames_come_in_pieces);
     tcase_add_test(t, statistics_go_by_name);
     tcase_add_test(t, a_pod_has_one_address);
+    tcase_add_test(t, the_socket_is_a_file_for_its_owner_only);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

@@ -1,4 +1,6 @@
 /* Which revision a StatefulSet's pod keeps while the template changes. */
+#include "controller-manager/workloads/history.h"
+#include "controller-manager/workloads/statefulset/pod.h"
 #include "tests/unit/controller-manager/scenario.h"
 #include "tests/unit/suite.h"
 
@@ -50,6 +52,22 @@ START_TEST(an_evicted_pod_that_the_rollout_has_not_reached_returns_unchanged)
 }
 END_TEST
 
+/* CVE-2026-2270 */
+START_TEST(a_revision_cannot_move_a_pod_to_another_namespace)
+{
+    cleanup_json cJSON *set =
+        parse_and_free(mem_strdup("{'metadata':{'name':'a','namespace':'x','uid':'own'}}"));
+    cleanup_json cJSON *revision = parse_and_free(
+        mem_strdup("{'data':{'metadata':{'namespace':'y'},'spec':{'template':{'metadata':"
+                   "{'name':'b','namespace':'y','ownerReferences':[{'uid':'foreign'}]}}}}}"));
+    cleanup_json cJSON *pod = stateful_pod_new(set, revision_template(revision), "r", 0);
+    ck_assert_str_eq(meta_ns(pod), "x");
+    ck_assert_str_eq(meta_name(pod), "a-0");
+    ck_assert_str_eq(controller_uid(pod), "own");
+    ck_assert_int_eq(cJSON_GetArraySize(json_path(pod, "metadata.ownerReferences")), 1);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("statefulset revisions");
@@ -57,6 +75,7 @@ int main(void)
     tcase_set_timeout(t, 60);
     tcase_add_test(t, a_starting_pod_of_a_working_revision_is_waited_for);
     tcase_add_test(t, an_evicted_pod_that_the_rollout_has_not_reached_returns_unchanged);
+    tcase_add_test(t, a_revision_cannot_move_a_pod_to_another_namespace);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

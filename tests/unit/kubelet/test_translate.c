@@ -193,6 +193,19 @@ START_TEST(default_profile)
 }
 END_TEST
 
+/* CVE-2023-2431. The runtime cannot read a directory as a profile, so the container does not start. */
+START_TEST(empty_profile_is_not_unconfined)
+{
+    cleanup_json cJSON *pod = parse("{\"metadata\":{\"name\":\"p\",\"namespace\":\"x\",\"uid\":\"u\"},\"spec\":{\"containers\":[{\"name\":\"a\"}],"
+                                    "\"securityContext\":{\"seccompProfile\":{\"type\":\"Localhost\",\"localhostProfile\":\"\"}}}}");
+    cleanup_arena struct arena a = {0};
+    struct env_list env = {0};
+    const Runtime__V1__SecurityProfile *profile = container(&a, &node, pod, 0, &env)->linux->security_context->seccomp;
+    ck_assert_int_eq(profile->profile_type, RUNTIME__V1__PROFILE_TYPE__Localhost);
+    ck_assert_str_eq(profile->localhost_ref, "/var/lib/kubelet/seccomp/");
+}
+END_TEST
+
 START_TEST(hash_is_about_what_matters)
 {
     cleanup_json cJSON *a = parse("{\"name\":\"a\",\"image\":\"i:1\"}");
@@ -416,6 +429,7 @@ int main(void)
     tcase_add_test(t, dns_and_namespaces);
     tcase_add_test(t, containers);
     tcase_add_test(t, default_profile);
+    tcase_add_test(t, empty_profile_is_not_unconfined);
     tcase_add_test(t, hash_is_about_what_matters);
     tcase_add_test(t, names_stay_inside);
     tcase_add_test(t, hostnames);
