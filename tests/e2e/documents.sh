@@ -76,6 +76,7 @@ other_pages=(docs/first-application.md docs/sandbox.md
     docs/podman.md                # tests/vm/rootless.sh
     docs/crictl.md                # tests/e2e/crictl.sh
     docs/sizing.md                # has settings for real machines
+    docs/advisories.md            # has no commands for a cluster
     docs/{labels,releases}.md     # tests/lint/labels.py and tests/release/run
     docs/downloads.md             # tests/integration/install/downloads.sh
     docs/{flags,settings}.md)     # generated; have no commands
