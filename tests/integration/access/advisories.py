@@ -73,8 +73,8 @@ def start_kubelet():
 
 
 def set_kubelet(address=OWN_ADDRESS, status=200):
-    endpoints = {"kubeletEndpoint": {"Port": KUBELET_PORT}}
-    node.must("PATCH", f"{NODE}/status", {"status": {"addresses": [{"type": "Hostname", "address": address}], "daemonEndpoints": endpoints}})
+    reported = {"addresses": [{"type": "Hostname", "address": address}], "daemonEndpoints": {"kubeletEndpoint": {"Port": KUBELET_PORT}}}
+    node.must("PATCH", f"{NODE}/status", {"status": reported})
     Kubelet.paths, Kubelet.status = [], status
 
 
@@ -166,7 +166,8 @@ def check_node_admission():
 
 def uses_of(secret):
     """Containers that use the Secret, by the advisory that is about them."""
-    return {"CVE-2023-2728": {**CONTAINER, "name": "d", "env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": secret, "key": "k"}}}]},
+    variable = {"name": "A", "valueFrom": {"secretKeyRef": {"name": secret, "key": "k"}}}
+    return {"CVE-2023-2728": {**CONTAINER, "name": "d", "env": [variable]},
             "CVE-2024-3177": {**CONTAINER, "name": "d", "envFrom": [{"secretRef": {"name": secret}}]}}
 
 
@@ -176,7 +177,8 @@ def check_mountable_secrets():
         return api.ask("POST", PODS + query, {"metadata": {"name": "new", **(metadata or {})}, "spec": spec})
 
     metadata = {"name": "limited", "annotations": {"kubernetes.io/enforce-mountable-secrets": "true"}}
-    api.must("POST", f"{CORE}/serviceaccounts", {"metadata": metadata, "secrets": [{"name": "own"}], "imagePullSecrets": [{"name": "pull"}]})
+    api.must("POST", f"{CORE}/serviceaccounts",
+             {"metadata": metadata, "secrets": [{"name": "own"}], "imagePullSecrets": [{"name": "pull"}]})
     create(metadata={"name": "running"}, query="")
     for secret, is_refused in ("own", False), ("foreign", True):
         answers = {"a volume": create(volumes=[{"name": "v", "secret": {"secretName": secret}}])}
@@ -204,7 +206,8 @@ def check_endpoints():
         body = named("s", addressType=family, endpoints=[{"addresses": [address]}])
         answer = api.ask("POST", f"/apis/discovery.k8s.io/v1/namespaces/x/endpointslices{DRY}", body)
         expect(f"CVE-2021-25737: an EndpointSlice cannot name {address}", answer, 422, "may not be in the")
-    verbs = {verb for role in ("admin", "edit", "view") for rule in api.must("GET", f"{RBAC}/clusterroles/system:aggregate-to-{role}")["rules"]
+    roles = [api.must("GET", f"{RBAC}/clusterroles/system:aggregate-to-{role}") for role in ("admin", "edit", "view")]
+    verbs = {verb for role in roles for rule in role["rules"]
              if {"endpoints", "endpointslices", "*"} & set(rule["resources"]) for verb in rule["verbs"]}
     check_equal("CVE-2021-25740: the roles admin, edit and view only read endpoints", {"get", "list", "watch"}, verbs)
 
@@ -232,7 +235,8 @@ def user_of(tls):
 
 def check_identity():
     (WORK / "chain.crt").write_text((PKI / "nobody.crt").read_text() + (PKI / "admin.crt").read_text())
-    check_equal("CVE-2016-7075: the first certificate of a chain is the user", "nobody", user_of(client_tls(WORK / "chain.crt", PKI / "nobody.key")))
+    check_equal("CVE-2016-7075: the first certificate of a chain is the user", "nobody",
+                user_of(client_tls(WORK / "chain.crt", PKI / "nobody.key")))
 
 
 def frame(kind, flags, stream, payload):
@@ -260,8 +264,10 @@ def ends_connection(batches):
 def check_http2():
     get_version = b"\x82\x87\x04\x08/version\x01\x01a"
     canceled = (frame(1, 5, stream, get_version) + frame(3, 0, stream, b"\0\0\0\x08") for stream in range(1, 20000, 2))
-    check("CVE-2023-44487, CVE-2019-9514: a client that cancels all its requests loses its connection", ends_connection([b"".join(canceled)]))
-    check("CVE-2019-9512: so does one that does not read the answers to its pings", ends_connection([frame(6, 0, 0, bytes(8)) * 4000] * 1000))
+    check("CVE-2023-44487, CVE-2019-9514: a client that cancels all its requests loses its connection",
+          ends_connection([b"".join(canceled)]))
+    check("CVE-2019-9512: so does one that does not read the answers to its pings",
+          ends_connection([frame(6, 0, 0, bytes(8)) * 4000] * 1000))
     expect("and others are still served", api.ask("GET", "/version"), 200)
 
 
@@ -292,7 +298,8 @@ def check_logs():
     client.wait()
     text = log.read_text() + (WORK / "apiserver0.log").read_text()
     secrets = "a-valid-secret", "a-wrong-secret", "a-stored-secret", base64.b64encode(b"a-stored-secret").decode()
-    check_equal("CVE-2019-11250, CVE-2020-8565: at --v=10, no log has a token or a Secret", [], [secret for secret in secrets if secret in text])
+    check_equal("CVE-2019-11250, CVE-2020-8565: at --v=10, no log has a token or a Secret",
+                [], [secret for secret in secrets if secret in text])
 
 
 KUBELET_PORT = start_kubelet()
