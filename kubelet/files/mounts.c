@@ -1,3 +1,6 @@
+/* What all volume types need on the node: finding and changing mounts, mounting a tmpfs, and giving
+ * a volume to a pod's fsGroup. Running containers may change a volume at any moment, so its files
+ * are opened beneath its root. */
 #include "kubelet/files/mounts.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -10,6 +13,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/linux/mount_flags.h"
+#include "kubelet/files/beneath.h"
 
 /* As the kernel names it: the root directory may lie behind a symbolic link. dir itself is not
  * touched, as what is mounted there may not answer. */
@@ -82,28 +86,49 @@ bool apply_mount_options(const char *dir, const cJSON *options, struct error **e
 
 /* --- fsGroup: the volume belongs to the group, new files in it too --- */
 
-static _Thread_local gid_t
-    owner_group; /* for nftw, which passes nothing on; set by the calling thread */
+/* For nftw, which passes nothing on; set by the calling thread. */
+static _Thread_local struct {
+    gid_t group;
+    int root;
+    size_t root_length;
+} walk;
+
+/* Another pod may use the volume, and may have put a link into the path since nftw saw it. */
+static int open_in_volume(const char *path)
+{
+    cleanup_free char *relative = mem_printf("./%s", path + strnlen(path, walk.root_length));
+    int fd = open_beneath(walk.root, relative, O_PATH | O_NOFOLLOW);
+    bool lacks_openat2 = fd < 0 && (errno == ENOSYS || errno == EPERM);
+    return lacks_openat2 ? open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC) : fd;
+}
+
 /* As in Kubernetes, a file that cannot be changed does not keep the pod from starting: it may have
  * been deleted just now, or be on a file system without owners. */
-static int give_to_group(const char *path, const struct stat *st, int type, struct FTW *ftw)
+static int give_to_group(const char *path, const struct stat *seen, int type, struct FTW *ftw)
 {
-    (void)ftw;
-    if (type == FTW_NS || (lchown(path, (uid_t)-1, owner_group) != 0 && errno == ENOENT) ||
-        S_ISLNK(st->st_mode))
+    (void)seen, (void)type, (void)ftw;
+    cleanup_close int fd = open_in_volume(path);
+    struct stat st;
+    if (fd < 0 || fstat(fd, &st) != 0 ||
+        (fchownat(fd, "", (uid_t)-1, walk.group, AT_EMPTY_PATH) != 0 && errno == ENOENT) ||
+        S_ISLNK(st.st_mode))
         return 0;
-    mode_t mode = (st->st_mode & 07777) | 0660;
-    if (S_ISDIR(st->st_mode))
+    mode_t mode = (st.st_mode & 07777) | 0660;
+    if (S_ISDIR(st.st_mode))
         mode |= S_ISGID | 0110;
-    chmod(path, mode);
+    cleanup_free char *opened = mem_printf("/proc/self/fd/%d", fd);
+    chmod(opened, mode);
     return 0;
 }
 
 bool apply_fs_group(const char *dir, int64_t gid, struct error **err)
 {
-    owner_group = (gid_t)gid;
+    cleanup_close int root = open(dir, O_PATH | O_CLOEXEC);
+    walk.group = (gid_t)gid;
+    walk.root = root;
+    walk.root_length = strlen(dir);
     /* The root comes last, because OnRootMismatch takes it as proof of the rest. */
-    if (nftw(dir, give_to_group, 16, FTW_PHYS | FTW_MOUNT | FTW_DEPTH) != 0) {
+    if (root < 0 || nftw(dir, give_to_group, 16, FTW_PHYS | FTW_MOUNT | FTW_DEPTH) != 0) {
         error_set_errno(err, errno, "set group of %s", dir);
         return false;
     }
