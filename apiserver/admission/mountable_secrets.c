@@ -5,6 +5,7 @@
 #include "apiserver/admission/builtin.h"
 #include "apiserver/auth/pod_references.h"
 #include "common/base/mem.h"
+#include "common/base/strmap.h"
 #include "common/base/text.h"
 #include "common/json/json.h"
 
@@ -21,7 +22,7 @@ static void note_reference(void *context, const char *resource, const char *name
     found->has_token |= same_text(resource, "serviceaccounts");
 }
 
-/* This and the following functions return why the pod is refused, or NULL. */
+/* The functions check_*() return why the pod is refused, or NULL. */
 static const char *check_mirror_pod(const cJSON *pod)
 {
     if (*json_str_or(pod, "spec.serviceAccountName", ""))
@@ -34,51 +35,52 @@ static const char *check_mirror_pod(const cJSON *pod)
                            : NULL;
 }
 
-/* `name` is NULL for an item that uses no Secret. */
-static bool is_unlisted(const cJSON *account, const char *list, const char *name)
+struct account {
+    const char *name;
+    struct strmap secrets, pull_secrets;
+};
+
+static void collect_names(const cJSON *list, struct strmap *names)
 {
     const cJSON *entry;
-    cJSON_ArrayForEach (entry, json_get(account, list))
-        if (name && same_text(json_str_or(entry, "name", ""), name))
-            return false;
-    return name != NULL;
+    cJSON_ArrayForEach (entry, list)
+        strmap_add(names, json_str_or(entry, "name", ""));
 }
 
-static char *check_containers(const cJSON *account, const cJSON *containers, const char *kind)
+static char *check_containers(const struct account *account, const cJSON *containers,
+                              const char *kind)
 {
-    const char *account_name = json_str_or(account, "metadata.name", "");
     const cJSON *container, *item;
     cJSON_ArrayForEach (container, containers) {
         const char *name = json_str_or(container, "name", "");
         cJSON_ArrayForEach (item, json_get(container, "env")) {
             const char *secret = json_str(item, "valueFrom.secretKeyRef.name");
-            if (is_unlisted(account, "secrets", secret))
+            if (secret && !strmap_has(&account->secrets, secret))
                 return mem_printf(
                     "%s %s with envVar %s referencing secret.secretName=\"%s\" " NOT_LISTED
                     "secret",
-                    kind, name, json_str_or(item, "name", ""), secret, account_name);
+                    kind, name, json_str_or(item, "name", ""), secret, account->name);
         }
         cJSON_ArrayForEach (item, json_get(container, "envFrom")) {
             const char *secret = json_str(item, "secretRef.name");
-            if (is_unlisted(account, "secrets", secret))
+            if (secret && !strmap_has(&account->secrets, secret))
                 return mem_printf(
                     "%s %s with envFrom referencing secret.secretName=\"%s\" " NOT_LISTED "secret",
-                    kind, name, secret, account_name);
+                    kind, name, secret, account->name);
         }
     }
     return NULL;
 }
 
 /* As in Kubernetes, projected and CSI volumes are not checked. */
-static char *check_new_pod(const cJSON *account, const cJSON *spec)
+static char *check_new_pod(const struct account *account, const cJSON *spec)
 {
-    const char *account_name = json_str_or(account, "metadata.name", "");
     const cJSON *item;
     cJSON_ArrayForEach (item, json_get(spec, "volumes")) {
         const char *secret = json_str(item, "secret.secretName");
-        if (is_unlisted(account, "secrets", secret))
+        if (secret && !strmap_has(&account->secrets, secret))
             return mem_printf("volume with secret.secretName=\"%s\" " NOT_LISTED "secret", secret,
-                              account_name);
+                              account->name);
     }
     char *why = check_containers(account, json_get(spec, "initContainers"), "init container");
     if (why || (why = check_containers(account, json_get(spec, "containers"), "container")))
@@ -86,9 +88,9 @@ static char *check_new_pod(const cJSON *account, const cJSON *spec)
     int index = 0;
     cJSON_ArrayForEach (item, json_get(spec, "imagePullSecrets")) {
         const char *secret = json_str(item, "name");
-        if (is_unlisted(account, "imagePullSecrets", secret))
+        if (secret && !strmap_has(&account->pull_secrets, secret))
             return mem_printf("imagePullSecrets[%d].name=\"%s\" " NOT_LISTED "imagePullSecret",
-                              index, secret, account_name);
+                              index, secret, account->name);
         index++;
     }
     return NULL;
@@ -111,9 +113,15 @@ static char *check_pod(struct admission_request *a)
                                        "kubernetes.io/enforce-mountable-secrets");
     if (!enforce || !one_of(enforce, "1,t,T,true,True,TRUE"))
         return NULL;
-    return *a->sub ? check_containers(account, json_get(spec, "ephemeralContainers"),
-                                      "ephemeral container")
-                   : check_new_pod(account, spec);
+    struct account allowed = {.name = name};
+    collect_names(json_get(account, "secrets"), &allowed.secrets);
+    collect_names(json_get(account, "imagePullSecrets"), &allowed.pull_secrets);
+    char *why = *a->sub ? check_containers(&allowed, json_get(spec, "ephemeralContainers"),
+                                           "ephemeral container")
+                        : check_new_pod(&allowed, spec);
+    strmap_clear(&allowed.secrets, NULL);
+    strmap_clear(&allowed.pull_secrets, NULL);
+    return why;
 }
 
 bool mountable_secrets_validate(struct admission_request *a, struct error **err)
