@@ -1,7 +1,9 @@
 /* The components as systemd units, named skiff-COMPONENT.service.
- * The units hold no settings; they run `skiff run COMPONENT`. They only order each other, and none
+ * The units hold no flags; they run `skiff run COMPONENT`. They only order each other, and none
  * requires another: each component waits for what it needs, and restarting one stops no other. */
 #include "skiff/node/service_manager.h"
+#include <fnmatch.h>
+#include <libgen.h>
 #include <limits.h>
 #include <string.h>
 #include "common/base/mem.h"
@@ -13,6 +15,7 @@
 
 #define UNITS_DIR       "/etc/systemd/system"
 #define WANTS_DIR       UNITS_DIR "/multi-user.target.wants"
+#define LOGS_DIR        "/var/log"
 #define NO_DEPENDENCIES "[Unit]\nDefaultDependencies=no\n"
 
 static char *unit_name(const char *name)
@@ -23,6 +26,28 @@ static char *unit_name(const char *name)
 static char *unit_path(const char *directory, const char *name)
 {
     return mem_printf("%s/skiff-%s.service", directory, name);
+}
+
+/* A path of the user's goes into a unit only if it needs no quoting. */
+static bool is_plain_path(const char *path)
+{
+    return *path == '/' && fnmatch("*[!-A-Za-z0-9/._+@]*", path, 0) != 0;
+}
+
+/* The system may empty /var/log at a boot or at any other time, and it may be full or a link. So no
+ * directory in it is required, and LogsDirectory, which would be, is not used. */
+static void add_log_directory(struct buf *unit, const struct component *component,
+                              const struct machine *machine)
+{
+    cleanup_free char *log = component_flag(component, machine, "audit-log-path");
+    bool is_usual = log && text_after(log, LOGS_DIR "/");
+    buf_printf(unit, "ExecStartPre=-+/bin/sh -c 'mkdir -p -m 700 \"$$(readlink -m \"$$0\")\"' %s\n",
+               log && is_plain_path(log) ? dirname(log) : component->writable);
+    /* A writable directory that is deleted stays so, unless its parent is writable too. The second
+     * line is for a link to another disk, which ReadWritePaths would drop as redundant. */
+    buf_printf(unit, "ReadWritePaths=-%s\n", is_usual ? LOGS_DIR : component->writable);
+    if (is_usual)
+        buf_printf(unit, "BindPaths=-%s\n", component->writable);
 }
 
 static void add_restrictions(struct buf *unit, const struct component *component,
@@ -59,6 +84,8 @@ static void add_restrictions(struct buf *unit, const struct component *component
     const char *in_run = text_after(component->writable, "/run/");
     if (in_run)
         buf_printf(unit, "RuntimeDirectory=%s\nRuntimeDirectoryMode=0700\n", in_run);
+    else if (text_after(component->writable, LOGS_DIR "/"))
+        add_log_directory(unit, component, machine);
     else if (*component->writable)
         buf_printf(unit, "ReadWritePaths=%s\n", component->writable);
     /* It may be a link to another disk. systemd would drop a second ReadWritePaths as redundant. */
@@ -161,7 +188,8 @@ static bool set_unit(const struct component *component, const struct machine *ma
     }
     cleanup_free char *text = unit_text(component, machine);
     *changed |= !old || strcmp(old, text) != 0;
-    return (!*component->writable || make_directories(component->writable, 0700, err)) &&
+    bool needs_directory = *component->writable && !text_after(component->writable, LOGS_DIR "/");
+    return (!needs_directory || make_directories(component->writable, 0700, err)) &&
            file_write(path, text, 0644, err) &&
            (file_exists(link) || durable_link(path, link, err));
 }
