@@ -1,7 +1,8 @@
 /* The audit log's file and its rotation.
  *
  * A full audit.log becomes audit-2026-11-24T10-26-08.123.log, as in Kubernetes. Old files are
- * compressed and removed on a thread of their own, since requests may be waiting for the writer. */
+ * compressed and removed on a thread of their own, since requests may be waiting for the writer.
+ * A file that another program deletes or renames is begun anew. */
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <zlib.h>
@@ -14,6 +15,7 @@
 #include "common/base/broker.h"
 
 #define STAMP "%Y-%m-%dT%H-%M-%S"
+enum { NAME_CHECK_MS = 1000 };
 
 struct audit_log {
     const struct audit_options *options;
@@ -21,7 +23,7 @@ struct audit_log {
     const char *extension;
     int fd;       /* -1: to be opened */
     bool regular; /* no device, pipe or link such as /dev/stdout: only then is it rotated */
-    int64_t rotated_ms;
+    int64_t rotated_ms, next_name_check_ms;
     pthread_t cleaner;
     bool cleaning;
 };
@@ -30,10 +32,31 @@ static bool open_file(struct audit_log *log, struct error **err)
 {
     const char *path = log->options->log_path;
     log->fd = broker_append(path);
-    if (log->fd < 0)
-        error_set_errno(err, errno, "open %s", path);
+    if (log->fd < 0) {
+        int cause = errno;
+        error_set_errno(err, cause, "open %s", path);
+        errno = cause;
+        return false;
+    }
     log->regular = broker_is_regular(path) == 0;
-    return log->fd >= 0;
+    return true;
+}
+
+/* A deletion is noticed at once. Looking the name up may need the broker, and a renamed file loses
+ * no events meanwhile. */
+static bool has_lost_its_name(struct audit_log *log)
+{
+    struct stat own, named;
+    if (!log->folder || fstat(log->fd, &own) != 0 || !S_ISREG(own.st_mode))
+        return false;
+    if (own.st_nlink == 0)
+        return true;
+    if (time_monotonic_ms() < log->next_name_check_ms)
+        return false;
+    log->next_name_check_ms = time_monotonic_ms() + NAME_CHECK_MS;
+    if (broker_stat(log->options->log_path, &named) != 0)
+        return errno == ENOENT;
+    return named.st_ino != own.st_ino || named.st_dev != own.st_dev;
 }
 
 /* --- old files --- */
@@ -142,6 +165,10 @@ static bool write_whole(int fd, const char *bytes, size_t len)
 bool audit_log_write(void *target, const struct buf *lines, struct error **err)
 {
     struct audit_log *log = target;
+    if (log->fd >= 0 && has_lost_its_name(log)) {
+        close(log->fd);
+        log->fd = -1;
+    }
     if (log->fd < 0 && !open_file(log, err))
         return false;
     int64_t megabytes = log->options->log_max_megabytes;
@@ -171,10 +198,14 @@ struct audit_log *audit_log_open(const struct audit_options *o, struct error **e
                                      : mem_strdup("./");
     log->extension = dot ? dot : "";
     log->stem = mem_strndup(name, strlen(name) - strlen(log->extension));
-    if (!open_file(log, err)) {
+    cleanup_error struct error *failure = NULL;
+    if (!open_file(log, &failure) && errno != ENOSPC && errno != EDQUOT) {
+        error_setf(err, "%s", error_message(failure));
         audit_log_close(log);
         return NULL;
     }
+    if (failure) /* as when the disk fills up later: the mode decides what becomes of requests */
+        log_error("Cannot write the audit log until there is space", "err", error_message(failure));
     start_cleaner(log);
     return log;
 }
