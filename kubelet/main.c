@@ -536,8 +536,9 @@ static void choose_cgroup_driver(struct kubelet *k)
 
 static bool setup_node(struct kubelet *k, struct node_config *config, struct node_facts *facts, struct error **err)
 {
-    if (!make_directories(k->root_dir, 0750, err) || !make_directories("/var/log/pods", 0755, err))
+    if (!make_directories(k->root_dir, 0750, err))
         return false;
+    make_directories("/var/log/pods", 0755, NULL); /* for log collectors; a container's start reports a failure */
     cni_remove_torn_results("/var/lib/cni/results");
     if (!node_read_facts(config, k->root_dir, flags.max_pods, facts, err))
         return false;

@@ -5,12 +5,17 @@
 #include <string.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/strmap.h"
 #include "common/base/timefmt.h"
+#include "kubelet/files/log_directory.h"
 #include "kubelet/pod/pod.h"
 
 static struct { /* settled at start */
     struct garbage_options options;
 } garbage;
+
+/* By container ID, the log file that the runtime had open at the last pass; see log_reopen_if_replaced(). */
+static struct strmap open_logs;
 
 /* --- dead containers and sandboxes --- */
 
@@ -91,18 +96,20 @@ static bool reopen(void *userdata, struct error **err)
 }
 
 /* True: one was rotated. */
-static bool rotate_logs_of(struct kubelet *k, struct pod *p)
+static bool rotate_logs_of(struct kubelet *k, struct pod *p, const struct strmap *earlier_logs)
 {
     pthread_mutex_lock(&p->lock);
     size_t n = 0;
     struct {
-        char *path, *id;
+        char *path, *id, *name;
     } *running = mem_alloc((p->containers.count + 1) * sizeof(*running));
-    for (size_t i = 0; i < p->containers.count; i++) {
+    struct kube_object *object = p->object ? kube_object_ref(p->object) : NULL;
+    for (size_t i = 0; object && i < p->containers.count; i++) {
         const struct runtime_container *c = &p->containers.items[i];
-        if (c->state != CONTAINER_RUNNING || !c->log_path || !strchr(c->log_path, '/'))
+        if (c->state != CONTAINER_RUNNING || !c->log_path || *c->log_path != '/')
             continue;
         running[n].path = mem_strdup(c->log_path);
+        running[n].name = mem_strdup(c->name);
         running[n++].id = mem_strdup(c->id);
     }
     pthread_mutex_unlock(&p->lock);
@@ -110,16 +117,26 @@ static bool rotate_logs_of(struct kubelet *k, struct pod *p)
     for (size_t i = 0; i < n; i++) {
         cleanup_error struct error *failure = NULL;
         struct reopening r = {k, running[i].id};
-        if (log_rotate(running[i].path, garbage.options.log_max_size, garbage.options.log_max_files,
-                       reopen, &r, &failure))
-            any = true;
-        else if (failure)
+        int64_t identity = strmap_number(earlier_logs, r.id, 0);
+        if (log_reopen_if_replaced(running[i].path, &identity, reopen, &r, &failure)) {
+            log_directory_link(object->json, running[i].name, r.id, running[i].path);
+            if (log_rotate(running[i].path, garbage.options.log_max_size,
+                           garbage.options.log_max_files, reopen, &r, &failure)) {
+                any = true;
+                identity = 0;
+            }
+        }
+        if (failure)
             log_warn("Could not rotate a log", "path", running[i].path, "err",
                      error_message(failure));
+        strmap_at(&open_logs, r.id)->number = identity;
         free(running[i].path);
+        free(running[i].name);
         free(running[i].id);
     }
     free(running);
+    if (object)
+        kube_object_unref(object);
     return any;
 }
 
@@ -131,9 +148,11 @@ static void rotate_logs(void *arg)
     if (atomic_load(&k->stopping))
         return;
     bool any = false;
+    cleanup_strmap struct strmap earlier_logs = open_logs;
+    open_logs = (struct strmap){0};
     struct pod **list = pods_all(k);
     for (size_t i = 0; list[i]; i++)
-        any = rotate_logs_of(k, list[i]) || any;
+        any = rotate_logs_of(k, list[i], &earlier_logs) || any;
     pods_free_list(list);
     int64_t interval = garbage.options.log_interval_ms;
     pool_run_after(k->pool, any && SOON_MS < interval ? SOON_MS : interval, rotate_logs, k);

@@ -28,6 +28,11 @@ void garbage_remove_dead(struct kubelet *k);
 void garbage_remove_unused_images(struct kubelet *k);
 
 /* --- logs (logs.c) --- */
+/* Lets the runtime open a log again that was deleted, even with its directory, or replaced by
+ * another file. *identity stands for the file between calls, and is 0 while it is unknown. */
+bool log_reopen_if_replaced(const char *path, int64_t *identity,
+                            bool (*reopen)(void *userdata, struct error **err), void *userdata,
+                            struct error **err);
 /* Rotates one container's log when it is larger than max_size: the file is renamed to
  * <path>.<time>, reopen() lets the runtime begin a new one, older ones are compressed, the oldest
  * beyond max_files removed. True: it was rotated. */

@@ -12,6 +12,7 @@
 #include "common/base/mem.h"
 #include "common/base/sort.h"
 #include "common/base/text.h"
+#include "kubelet/files/log_directory.h"
 #include "kubelet/garbage/garbage.h"
 #include "kubelet/pod/pod.h"
 
@@ -120,17 +121,34 @@ static bool move_aside(const char *path, bool (*reopen)(void *userdata, struct e
     return false;
 }
 
+/* 0 if there is no such file. */
+static int64_t file_identity(const char *path)
+{
+    struct stat st;
+    return stat(path, &st) == 0 ? (int64_t)(st.st_ino ^ (uint64_t)st.st_dev << 32) : 0;
+}
+
+bool log_reopen_if_replaced(const char *path, int64_t *identity,
+                            bool (*reopen)(void *userdata, struct error **err), void *userdata,
+                            struct error **err)
+{
+    int64_t present = file_identity(path);
+    if (!present || (*identity && *identity != present)) {
+        cleanup_free char *directory = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
+        if (!log_directory_create(directory, err) || !reopen(userdata, err))
+            return false;
+        present = file_identity(path);
+    }
+    *identity = present;
+    return true;
+}
+
 bool log_rotate(const char *path, int64_t max_size, int64_t max_files,
                 bool (*reopen)(void *userdata, struct error **err), void *userdata,
                 struct error **err)
 {
     struct stat st;
-    if (stat(path, &st) != 0) {
-        if (errno == ENOENT) /* somebody has deleted it, and the runtime writes to a file that nobody can read */
-            reopen(userdata, err);
-        return false;
-    }
-    if (st.st_size < max_size)
+    if (stat(path, &st) != 0 || st.st_size < max_size)
         return false;
     size_t count;
     char **files = rotated_files(path, &count);

@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "common/trace/span_step.h"
 #include "common/base/timefmt.h"
+#include "kubelet/files/log_directory.h"
 #include "kubelet/files/atomic.h"
 #include "kubelet/metrics.h"
 #include "kubelet/pod/pod.h"
@@ -290,17 +291,6 @@ static bool check_run_as_non_root(struct pod *p, const cJSON *pod, const cJSON *
     return uid > 0 && uid <= INT32_MAX;
 }
 
-/* /var/log/containers/<pod>_<namespace>_<container>-<id>.log, where log collectors look. */
-static void link_log(const cJSON *pod, const char *name, const char *id, const char *log_path)
-{
-    if (mkdir("/var/log/containers", 0755) != 0 && errno != EEXIST)
-        return;
-    cleanup_free char *link = mem_printf("/var/log/containers/%s_%s_%s-%s.log", json_str_or(pod, "metadata.name", ""),
-                                         json_str_or(pod, "metadata.namespace", ""), name, id);
-    if (symlink(log_path, link) != 0 && errno != EEXIST)
-        log_debug(2, "Could not link a log", "link", link, "err", strerror(errno));
-}
-
 /* --- postStart --- */
 
 struct post_start {
@@ -453,7 +443,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cri_sandbox_config *sandbox_config = pod_sandbox_config(k, &a, o->json, sandbox->attempt, cgroup);
     translate_sandbox_users(&a, in.users, sandbox_config);
     cleanup_free char *id = NULL;
-    if (!make_directories(container_logs, 0755, &failure) ||
+    if (!log_directory_create(container_logs, &failure) ||
         !cri_create_container(&k->cri, sandbox->id, config, sandbox_config, &id, &failure)) {
         create_fails(p, o, s, "CreateContainerError", failure);
         return false;
@@ -471,7 +461,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     step_phase("start-container", s->name, began_us, NULL);
     step_summarize("%s container %s", restart_count ? "restarted" : "started", s->name);
     log_debug(1, "Started container", "pod", p->key, "container", s->name, "id", id);
-    link_log(o->json, s->name, id, log_path);
+    log_directory_link(o->json, s->name, id, log_path);
 
     bool hook = json_path(spec, "lifecycle.postStart") != NULL;
     pthread_mutex_lock(&p->lock);

@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/linux/remove_tree.h"
+#include "kubelet/files/log_directory.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/static.h"
@@ -251,9 +252,7 @@ static bool remove_from_runtime(struct pod *p, const struct kube_object *o, stru
     struct kubelet *k = p->kubelet;
     for (size_t i = 0; i < p->containers.count; i++) {
         const struct runtime_container *c = &p->containers.items[i];
-        cleanup_free char *link = mem_printf("/var/log/containers/%s_%s_%s-%s.log", json_str_or(o->json, "metadata.name", ""),
-                                             json_str_or(o->json, "metadata.namespace", ""), c->name, c->id);
-        unlink(link);
+        log_directory_unlink(o->json, c->name, c->id);
         if (!cri_remove_container(&k->cri, c->id, err))
             return false;
     }
