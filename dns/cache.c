@@ -55,21 +55,6 @@ int cached_rcode(const struct cached *c)
     return c->wire[3] & 0xf;
 }
 
-static bool matches_question(const ldns_pkt *p, const struct dns_query *q, uint16_t id)
-{
-    const ldns_rr *rr = ldns_pkt_qdcount(p) == 1 ? ldns_rr_list_rr(ldns_pkt_question(p), 0) : NULL;
-    if (!rr || !ldns_pkt_qr(p) || ldns_pkt_id(p) != id ||
-        ldns_rr_get_type(rr) != (ldns_rr_type)q->type ||
-        ldns_rr_get_class(rr) != (ldns_rr_class)q->class ||
-        ldns_rdf_size(ldns_rr_owner(rr)) != q->name_len)
-        return false;
-    const uint8_t *name = ldns_rdf_data(ldns_rr_owner(rr));
-    for (size_t i = 0; i < q->name_len; i++)
-        if ((name[i] >= 'A' && name[i] <= 'Z' ? name[i] | 0x20 : name[i]) != q->name[i])
-            return false;
-    return true;
-}
-
 /* How long it may be kept, in seconds (RFC 2308 for answers that there is nothing). */
 static uint32_t lifetime(const ldns_pkt *p, uint32_t max_ttl)
 {
@@ -126,43 +111,20 @@ static void limit_ttls(struct cached *c, uint32_t most)
             dns_put32(c->wire + c->ttls[i], most);
 }
 
-static void remove_edns(ldns_pkt *p)
+struct cached *cached_new(const struct dns_query *q, const ldns_pkt *p,
+                          const struct cache_limits *limits, int64_t now_ms)
 {
-    ldns_rdf_deep_free(p->_edns_data);
-    p->_edns_data = NULL;
-    ldns_edns_option_list_deep_free(p->_edns_list);
-    p->_edns_list = NULL;
-    p->_edns_present = 0;
-    p->_edns_udp_size = 0;
-    p->_edns_extended_rcode = 0;
-    p->_edns_z = 0;
-}
-
-struct cached *cached_new(const struct dns_query *q, uint16_t id, const uint8_t *wire, size_t len,
-                          const struct cache_limits *limits, int64_t now_ms, bool *truncated)
-{
-    ldns_pkt *p = NULL;
-    *truncated = false;
-    if (ldns_wire2pkt(&p, wire, len) != LDNS_STATUS_OK)
+    struct cached *c = mem_alloc(sizeof(*c));
+    *c = (struct cached){.refs = 1, .question = *q, .stored_ms = now_ms};
+    bool is_denial = ldns_pkt_get_rcode(p) == LDNS_RCODE_NXDOMAIN || !ldns_pkt_ancount(p);
+    const struct cache_limit *limit = is_denial ? &limits->denial : &limits->success;
+    c->expires_ms = now_ms + 1000 * (int64_t)lifetime(p, limit->keep);
+    if (ldns_pkt2wire(&c->wire, p, &c->len) != LDNS_STATUS_OK || c->len > DNS_TCP_SIZE) {
+        cached_unref(c);
         return NULL;
-    struct cached *c = NULL;
-    if (matches_question(p, q, id) && ldns_pkt_edns_extended_rcode(p) == 0) {
-        *truncated = ldns_pkt_tc(p);
-        c = mem_alloc(sizeof(*c));
-        *c = (struct cached){.refs = 1, .question = *q, .stored_ms = now_ms};
-        bool is_denial = ldns_pkt_get_rcode(p) == LDNS_RCODE_NXDOMAIN || !ldns_pkt_ancount(p);
-        const struct cache_limit *limit = is_denial ? &limits->denial : &limits->success;
-        c->expires_ms = now_ms + 1000 * (int64_t)lifetime(p, limit->keep);
-        remove_edns(p);
-        if (ldns_pkt2wire(&c->wire, p, &c->len) != LDNS_STATUS_OK || c->len > DNS_TCP_SIZE) {
-            cached_unref(c);
-            c = NULL;
-        } else {
-            find_ttls(c);
-            limit_ttls(c, limit->ttl);
-        }
     }
-    ldns_pkt_free(p);
+    find_ttls(c);
+    limit_ttls(c, limit->ttl);
     return c;
 }
 

@@ -16,10 +16,9 @@ static inline struct cache_limits cache_limits_keeping(uint32_t seconds)
 
 /* An answer, without OPT, ready to be sent again with other numbers in it. */
 struct cached;
-/* An answer from outside: NULL if it does not fit the question (or is malformed). One reference is
- * the caller's. *truncated: TC is set, ask again over TCP. */
-struct cached *cached_new(const struct dns_query *q, uint16_t id, const uint8_t *wire, size_t len,
-                          const struct cache_limits *limits, int64_t now_ms, bool *truncated);
+/* From a packet of response_read(); NULL if it is too long. One reference is the caller's. */
+struct cached *cached_new(const struct dns_query *q, const ldns_pkt *p,
+                          const struct cache_limits *limits, int64_t now_ms);
 void cached_unref(struct cached *c);
 int cached_rcode(const struct cached *c);
 /* The whole answer to q (the same question, perhaps in other letters). Returns its length; with TC

@@ -6,18 +6,19 @@
 #include "dns/loop.h"
 
 #define FORWARD_SERVERS_MAX   8
-#define FORWARD_QUESTIONS_MAX 2048 /* of one forwarder at a time; each has a socket */
+#define FORWARD_QUESTIONS_MAX 2048 /* of one forwarder at a time */
 struct forward_servers {
     struct sockaddr_storage addresses[FORWARD_SERVERS_MAX];
     size_t count;
+    bool needs_tcp;
 };
 /* "192.0.2.1", "192.0.2.1:5353", "[2001:db8::1]:53"; false if malformed or one too many. */
 bool forward_servers_add(struct forward_servers *s, const char *text);
-/* The nameserver lines of a resolv.conf. */
+/* The nameserver lines of a resolv.conf, and its option use-vc. */
 void forward_servers_read(struct forward_servers *s, const char *path);
 
-/* Which server is asked first. All but the first policy pass over those that have just failed. */
-enum forward_policy { FORWARD_LAST_GOOD, FORWARD_RANDOM, FORWARD_ROUND_ROBIN, FORWARD_SEQUENTIAL };
+/* Which server is asked first. All policies pass over those that have just been silent. */
+enum forward_policy { FORWARD_SEQUENTIAL, FORWARD_RANDOM, FORWARD_ROUND_ROBIN };
 /* The caller of forward() replaces FORWARD_AS_CLIENT by one of the others. */
 enum forward_transport { FORWARD_UDP, FORWARD_TCP, FORWARD_AS_CLIENT };
 struct forward_options {
@@ -29,6 +30,7 @@ struct forward_options {
 /* Embedded in what waits for an answer. done: answer is borrowed, NULL when no server has one. */
 struct forward_waiter {
     struct forward_waiter *next;
+    int64_t ends_ms;
     void (*done)(struct forward_waiter *w, struct cached *answer);
 };
 struct forwarder;

@@ -1,6 +1,7 @@
 /* Messages from clients and from other servers, for a zone with every kind of Service. */
 #include <assert.h>
 #include "dns/cache.h"
+#include "dns/response.h"
 #include "tests/fuzz/dns_zone.h"
 
 /* Another implementation must be able to read the response, which repeats the ID and question. */
@@ -57,9 +58,10 @@ static void read_answer(const uint8_t *data, size_t size)
     if (dns_query_parse(&q, question, size, &rcode) != DNS_PARSED)
         return;
     q.edns = q.id % 2;
-    bool truncated;
     const struct cache_limits limits = {.success = {100, 200}, .denial = {10, 20}};
-    struct cached *c = cached_new(&q, q.id, data, size, &limits, now_ms, &truncated);
+    struct response response = response_read(&q, q.id, q.id & 2, data, size);
+    struct cached *c = response.packet ? cached_new(&q, response.packet, &limits, now_ms) : NULL;
+    ldns_pkt_free(response.packet);
     if (!c)
         return;
     struct dns_writer w;

@@ -452,9 +452,10 @@ START_TEST(servers_that_fail)
     start(other.address, second.address);
     atomic_store(&other.mode, SILENT);
     EXPECT("a.example", TWO("a.example"));
-    ck_assert_int_eq(atomic_load(&other.asked), 1);
-    EXPECT("b.example", TWO("b.example")); /* the one that answers is asked first from now on */
-    ck_assert_int_eq(atomic_load(&other.asked), 1);
+    int asked = atomic_load(&other.asked);
+    ck_assert_int_gt(asked, 0);
+    EXPECT("b.example", TWO("b.example")); /* the silent one is passed over */
+    ck_assert_int_eq(atomic_load(&other.asked), asked);
     atomic_store(&second.mode, BROKEN);
     atomic_store(&other.mode, NORMAL);
     EXPECT("c.example", TWO("c.example"));
@@ -463,6 +464,18 @@ START_TEST(servers_that_fail)
     atomic_store(&other.mode, FORGED);
     atomic_store(&second.mode, FORGED);
     EXPECT("e.example", "SERVFAIL");
+}
+END_TEST
+
+/* It may be the only one that knows the names of the local network. */
+START_TEST(the_first_server_stays_first_after_an_error)
+{
+    start(other.address, second.address);
+    atomic_store(&other.mode, BROKEN);
+    EXPECT("a.example", TWO("a.example"));
+    atomic_store(&other.mode, NORMAL);
+    atomic_store(&second.mode, NEGATIVE);
+    EXPECT("nas.home", TWO("nas.home"));
 }
 END_TEST
 
@@ -551,6 +564,7 @@ int main(void)
     tcase_add_test(t, truncated_answers_come_over_tcp);
     tcase_add_test(t, accepting_pauses_without_descriptors);
     tcase_add_test(t, servers_that_fail);
+    tcase_add_test(t, the_first_server_stays_first_after_an_error);
     tcase_add_test(t, nobody_there);
     tcase_add_test(t, without_upstream_and_before_the_first_lists);
     tcase_add_test(t, equal_questions_are_asked_once);
