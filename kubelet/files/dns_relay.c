@@ -9,7 +9,8 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 
-/* The time-out leaves a second server its turn within a resolver's five seconds. */
+/* The time-out leaves a second server its turn within a resolver's five seconds. A sole server gets
+ * the C library's default. */
 enum { QUERIES_MAX = 128, SERVER_TIMEOUT_SECONDS = 2, BUSY_PAUSE_MS = 5 };
 
 static atomic_int running_queries;
@@ -40,7 +41,7 @@ static int resolve(const uint8_t *query, int length, uint8_t response[NS_MAXMSG]
     struct __res_state resolver = {0};
     if (res_ninit(&resolver) != 0)
         return -1;
-    resolver.retrans = SERVER_TIMEOUT_SECONDS;
+    resolver.retrans = resolver.nscount > 1 ? SERVER_TIMEOUT_SECONDS : RES_TIMEOUT;
     resolver.retry = 2;
     int received = res_nsend(&resolver, query, length, response, NS_MAXMSG);
     res_nclose(&resolver);

@@ -1,4 +1,5 @@
 #include "kubelet/files/node_resolver.h"
+#include <netdb.h>
 #include <resolv.h>
 #include "common/base/address.h"
 #include "common/base/log.h"
@@ -67,11 +68,52 @@ void node_resolver_adapt_for_pod(struct buf *resolv_conf)
                state.cluster_dns, buf_str(&others));
 }
 
+static bool is_own_address(const char *text)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
+    struct addrinfo *address;
+    if (getaddrinfo(text, NULL, &hints, &address) != 0)
+        return false;
+    cleanup_close int fd = socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_own = fd >= 0 && bind(fd, address->ai_addr, address->ai_addrlen) == 0;
+    freeaddrinfo(address);
+    return is_own;
+}
+
+/* Whether a socket is bound to port 53 of 127.0.0.1 or of all addresses. Binding the port to find
+ * out could make a server fail that is just starting. */
+static bool has_loopback_server(void)
+{
+    cleanup_buf struct buf sockets = {0}, sockets6 = {0};
+    buf_read_file(&sockets, "/proc/net/udp", NULL);
+    buf_read_file(&sockets6, "/proc/net/udp6", NULL);
+    cleanup_free char *loopback = mem_printf(": %08X:0035 ", htonl(INADDR_LOOPBACK));
+    return strstr(buf_str(&sockets), loopback) || strstr(buf_str(&sockets), ": 00000000:0035 ") ||
+           strstr(buf_str(&sockets6), ": 00000000000000000000000000000000:0035 ");
+}
+
+/* A server at the node's own address may ignore the pods' interface or subnet. Without any server
+ * in the file, the C library asks 127.0.0.1. */
+static bool needs_relay(void)
+{
+    cleanup_buf struct buf text = {0};
+    buf_read_file(&text, state.resolv_conf, NULL);
+    bool names_server = false;
+    for (char *rest = text.data, *line; (line = strsep(&rest, "\n"));) {
+        char address[64];
+        if (sscanf(line, " nameserver %63s", address) != 1)
+            continue;
+        if (names_node_only_server(line) || is_own_address(address))
+            return true;
+        names_server = true;
+    }
+    return !names_server && has_loopback_server();
+}
+
 static void publish_upstream(void)
 {
-    cleanup_buf struct buf host = {0}, others = {0}, wanted = {0}, published = {0};
-    if (state.can_relay && buf_read_file(&host, state.resolv_conf, NULL) &&
-        filter_servers(buf_str(&host), &others).node_only)
+    cleanup_buf struct buf wanted = {0}, published = {0};
+    if (state.can_relay && needs_relay())
         buf_adds(&wanted, NODE_RESOLVER_USE_RELAY);
     else
         resolv_conf_read(state.resolv_conf, &wanted);
