@@ -1,6 +1,7 @@
 /* `skiff upgrade`: checks the installed programs and skiff.yaml, and then tries them (change.h).
  * What the checks refuse never reaches a running service. With upgrade.rollback off there is no
  * trial, and the new revision is applied before the services restart. */
+#include <errno.h>
 #include <stdio.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -67,6 +68,13 @@ static void remember_domain(cJSON *state, const cJSON *wanted)
             json_append_str(json_ensure_array(state, "domains"), domains[i]);
 }
 
+/* With a read-only /usr, only the settings can change, and their rollback needs no copy. */
+static bool keep_programs(struct error **err)
+{
+    cleanup_free char *own = programs_own_root();
+    return (access(own, W_OK) != 0 && errno == EROFS) || programs_keep(err);
+}
+
 /* The packaged programs of a machine with runit are not kept, so only its settings go back. */
 static bool apply(struct change *change, const struct machine *wanted, bool restarts,
                   struct error **err)
@@ -77,7 +85,7 @@ static bool apply(struct change *change, const struct machine *wanted, bool rest
     cleanup_json cJSON *revision = revision_new(wanted->settings, id);
     drop_ins_record(revision);
     if (machine_uses_systemd(machine) &&
-        (!change_adopt_machine(change, err) || !programs_keep(err)))
+        (!change_adopt_machine(change, err) || !keep_programs(err)))
         return false;
     remember_domain(machine->state, wanted->settings);
     bool is_change = restarts || json_get(machine->state, "trial") ||
