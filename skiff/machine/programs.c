@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
+#include "skiff/base/tree.h"
 #include "skiff/machine/paths.h"
 
 #define KEPT_SUFFIX ".kept"
@@ -163,10 +164,11 @@ bool programs_mark_working(const char *id, struct error **err)
     cleanup_free char *copy = find_copy(id);
     cleanup_free char *mark = kept_path(UNRECORDED);
     cleanup_free char *working = kept_path(WORKING);
-    if (!tree_remove(mark, NULL, err))
+    /* On a read-only /usr, even removing what is not there fails. */
+    if (tree_has_entry(mark) && !tree_remove(mark, NULL, err))
         return false;
     if (!copy)
-        return tree_remove(working, NULL, err);
+        return !tree_has_entry(working) || tree_remove(working, NULL, err);
     return has_id(working, id) || durable_link(strrchr(copy, '/') + 1, working, err);
 }
 
