@@ -1,11 +1,8 @@
-/* Forwards questions to the upstream servers, beginning with the one that the policy picks.
- *
- * Each attempt has a new socket and a random ID, against forged answers. After 1.5 s the next server
- * is asked as well, and the first good response to any attempt counts. A server that fails with EDNS
- * is asked without it, and the other way round (RFC 6891, section 6.2.2).
- *
- * A client hears of a failure just before its resolver would time out. The question stays open for
- * the resolver's second try, so a server may be as slow as the C library allows by default. */
+/* Forwards questions to the upstream servers, beginning with the one that the policy picks. Each
+ * attempt has a new socket and a random ID, against forged answers. After 1.5 s the next server is
+ * asked as well, and the first good response to any attempt counts. A server that fails with EDNS is
+ * asked without it, and the other way round (RFC 6891, section 6.2.2). A client is told of a failure
+ * just before its resolver would time out, and the question stays open for its second try. */
 #include "dns/forward.h"
 #include <arpa/inet.h>
 #include <assert.h>

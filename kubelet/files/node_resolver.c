@@ -1,3 +1,6 @@
+/* One thread reads the node's resolv.conf every two seconds, and accepts the relay's connections
+ * in between. If pods can reach all of its servers, the DNS server gets a copy and asks them
+ * itself. Otherwise every query takes the relay, so that the servers keep their order. */
 #include "kubelet/files/node_resolver.h"
 #include <netdb.h>
 #include <resolv.h>

@@ -25,7 +25,7 @@ put /root/skiff.yaml <<YAML
 apiServer: {extraArgs: {audit-policy-file: /etc/audit.yaml, audit-log-path: $AUDIT_LOG}}
 nodeRegistration: {kubeletExtraArgs: {container-log-monitor-interval: 3s}}
 YAML
-check "the machine is prepared" run 'busybox hostname Kitchen-Pi; mount -a
+check "the machine is prepared" run 'busybox hostname Kitchen-Pi; mkdir /usr/lib/skiff.kept; mount -a
     for name in skiff kubelet etcd-lite; do mkdir -p /disk/$name; ln -s /disk/$name /var/lib/$name; done'
 check "init works with umask 077" run "umask 077; skiff init --config /root/skiff.yaml --disable ingress --timeout $((40 * PATIENCE))s" ||
     { finish; exit; }
@@ -41,7 +41,8 @@ check "logs, caches and temporary files are deleted" run 'rm -rf /var/log/* /tmp
 check "the next request is audited" is_audited deleted
 comes_to "the container's log is begun anew" '^tick$' k logs talker
 comes_to "and its link" '^.* tick$' run 'cat /var/log/containers/talker_default_talker-*.log'
-check "logs are rotated as by logrotate" run "for log in $AUDIT_LOG /var/log/pods/*_talker_*/talker/0.log; do mv \$log \$log.1; : >\$log; done"
+check "logs are rotated as by logrotate" \
+    run "for log in $AUDIT_LOG /var/log/pods/*_talker_*/talker/0.log; do mv \$log \$log.1; : >\$log; done"
 check "the audit log follows" eventually 20 is_audited renamed
 comes_to "so does the container's" '^tick$' k logs talker
 check_equal "the apiserver has not restarted" "$pid" "$(apiserver_pid)"
@@ -60,8 +61,6 @@ ip -n one address add fe80::53/64 dev eth0 nodad
 nsenter --net=/run/netns/one python3 tests/integration/network/dns-upstreams/servers.py \
     127.0.0.1=edns+formerr+bare 127.0.0.2=slower 127.0.0.3=edns+silent fe80::53%eth0=good 192.0.2.10=good >"$MACHINES/servers.log" 2>&1 &
 comes_to "without a line in resolv.conf, pods use 127.0.0.1 as the node does" 203.0.113.1 look_up default
-run "nft 'add table inet wall; add chain inet wall input {type filter hook input priority 0;}
-    add rule inet wall input iifname cni0 ip daddr 192.0.2.10 udp dport 53 drop'"
 while read -r server what; do
     echo "nameserver $server" | put /etc/resolv.conf
     check "$what" eventually 40 output_matches 203.0.113.1 look_up "name$((++names))" </dev/null
@@ -69,8 +68,14 @@ done <<'TABLE'
 127.0.0.2 a slow server on the loopback interface
 127.0.0.3 one that ignores EDNS
 fe80::53%eth0 a link-local address with a zone
-192.0.2.10 the node's own address, which is closed to pods
 TABLE
+run "nft 'add table inet wall; add chain inet wall input {type filter hook input priority 0;}
+    add rule inet wall input iifname cni0 ip daddr 192.0.2.10 udp dport 53 drop'"
+echo "nameserver 192.0.2.1" | put /etc/resolv.conf
+comes_to "pods ask another machine directly" '^nameserver 192.0.2.1$' on one cat /run/skiff/resolver/upstream
+echo "nameserver 192.0.2.10" | put /etc/resolv.conf
+comes_to "but not the node's own address" '^relay$' on one cat /run/skiff/resolver/upstream
+comes_to "so that may be closed to them" 203.0.113.1 look_up own
 
 echo "-- an earlier release's unit has lost its directory"
 sed -i -e '/^ExecStartPre/d; /^BindPaths/d' -e 's|^ReadWritePaths=.*|ReadWritePaths=/var/log/kubernetes|' "$MACHINES/one$UNIT"

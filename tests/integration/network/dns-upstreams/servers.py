@@ -64,7 +64,8 @@ class Stream(socketserver.StreamRequestHandler):
 
 def start(address, behaviour):
     family, _, _, _, where = socket.getaddrinfo(address, 53, flags=socket.AI_NUMERICHOST)[0]
-    for base, handler, absent in (socketserver.ThreadingUDPServer, Datagrams, "no-udp"), (socketserver.ThreadingTCPServer, Stream, "no-tcp"):
+    transports = (socketserver.ThreadingUDPServer, Datagrams, "no-udp"), (socketserver.ThreadingTCPServer, Stream, "no-tcp")
+    for base, handler, absent in transports:
         if absent not in behaviour:
             server = type("Server", (base,), {"address_family": family, "behaviour": behaviour})(where, handler)
             threading.Thread(target=server.serve_forever, args=[None], daemon=True).start()
