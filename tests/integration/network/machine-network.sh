@@ -55,6 +55,7 @@ check "the worker leaves" on two skiff leave --yes
 echo "-- name servers"
 python3 $HERE/name_server.py 192.0.2.1 203.0.113.1 &
 ip netns exec one python3 $HERE/name_server.py 127.0.0.1 203.0.113.2 &
+loopback_server=$!
 import_busybox one >/dev/null
 check "a pod starts" start_pod client
 check_output "its search list has no lone dot" '^search .* cluster.local home.test$' k exec client -- cat /etc/resolv.conf
@@ -68,6 +69,7 @@ check "a pod in the host's network starts" start_pod host '"hostNetwork": true'
 check_output "and asks it directly" '^nameserver 127.0.0.1$' k exec host -- cat /etc/resolv.conf
 on one systemctl restart skiff-kubelet
 comes_to "names resolve after a restart of the kubelet" 203.0.113.2 look_up client scanner
+kill "$loopback_server"
 set_resolver '# offline'
 check "without a name server, they do not exist" eventually 20 fails_with NXDOMAIN look_up client
 set_resolver 'nameserver 192.0.2.1'
