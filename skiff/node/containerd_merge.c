@@ -44,6 +44,28 @@ static void translate_version_3(cJSON *plugins, int version)
         toml_tree_merge(plugins, joined);
 }
 
+/* Version 4 has moved the servers' tables into plugins. */
+static void translate_version_4(cJSON *file)
+{
+    static const char *const moved[][3] = {
+        /* The plugin, its former table, and what the keys began with there. */
+        {"io.containerd.server.v1.grpc", "grpc", ""},
+        {"io.containerd.server.v1.grpc-tcp", "grpc", "tcp_"},
+        {"io.containerd.server.v1.ttrpc", "ttrpc", ""},
+        {"io.containerd.server.v1.debug", "debug", ""},
+        {"io.containerd.server.v1.metrics", "metrics", ""},
+        {"io.containerd.metrics.v1.grpc-prometheus", "metrics", ""},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(moved); i++) {
+        cleanup_json cJSON *table =
+            cJSON_DetachItemFromObjectCaseSensitive(json_get(file, "plugins"), moved[i][0]);
+        for (const cJSON *key = cJSON_IsObject(table) ? table->child : NULL; key; key = key->next) {
+            cleanup_free char *name = mem_printf("%s%s", moved[i][2], key->string);
+            json_map_set(json_ensure_object(file, moved[i][1]), name, json_dup(key));
+        }
+    }
+}
+
 /* Vendors' tools copy keys from `containerd config dump`, so an empty or equal value is accepted.
  */
 static bool remove_reserved_key(const cJSON *ours, cJSON *theirs, const struct reserved_key *key,
@@ -72,13 +94,15 @@ static bool merge_file(cJSON *config, const char *text, int version, struct erro
     cleanup_json cJSON *file = text ? toml_tree_parse(text, err) : NULL;
     if (!file)
         return false;
-    if (!one_of(json_str_or(file, "version", "2"), "2,3")) {
-        error_setf(err, "version must be 2 or 3");
+    if (!one_of(json_str_or(file, "version", "2"), "2,3,4")) {
+        error_setf(err, "version must be 2, 3 or 4");
         return false;
     }
     json_remove(file, "version");
-    if (cJSON_IsObject(json_get(file, "plugins")))
+    if (cJSON_IsObject(json_get(file, "plugins"))) {
+        translate_version_4(file);
         translate_version_3(json_get(file, "plugins"), version);
+    }
     for (size_t i = 0; i < ARRAY_LEN(reserved_keys); i++) {
         bool is_of_cri = reserved_keys[i].is_of_cri;
         if (!remove_reserved_key(is_of_cri ? cri_section(config) : config,
