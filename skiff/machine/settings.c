@@ -98,7 +98,7 @@ static bool check_registries(const cJSON *registries, struct error **err)
     const cJSON *registry, *field;
     cJSON_ArrayForEach (registry, registries) {
         if (!cJSON_IsObject(registry) || strchr(registry->string, '/') ||
-            settings_check_endpoint(registry->string)) {
+            (strcmp(registry->string, "*") != 0 && settings_check_endpoint(registry->string))) {
             error_setf(err, "%s; see \"%.100s\"", shape, registry->string);
             return false;
         }

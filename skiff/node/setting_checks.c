@@ -16,6 +16,7 @@
 #include "skiff/node/flag_checks.h"
 #include "skiff/node/inventory.h"
 #include "skiff/node/kernel.h"
+#include "skiff/node/registries.h"
 #include "skiff/node/trial.h"
 
 static bool check_timeout(const struct machine *machine, const char *value, struct error **err)
@@ -98,7 +99,7 @@ static bool check_registries(const struct machine *machine, const char *value, s
     cJSON_ArrayForEach (registry, json_get(machine->settings, "registries"))
         if (!check_file(machine, json_str_or(registry, "caFile", ""), err))
             return false;
-    return true;
+    return registries_check(json_get(machine->settings, "registries"), err);
 }
 
 static bool check_config_file(const struct machine *machine, const char *value, struct error **err)
