@@ -91,3 +91,11 @@ char *image_name_qualify(const char *name)
     return mem_printf("%s%s%s", is_hub ? prefix : "", is_hub ? path : name,
                       strchr(path, ':') ? "" : ":latest");
 }
+
+char *image_name_repository(const char *name)
+{
+    cleanup_free char *without_digest = mem_strndup(name, strcspn(name, "@"));
+    char *full = image_name_qualify(without_digest);
+    *strrchr(full, ':') = '\0';
+    return full;
+}

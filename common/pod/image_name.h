@@ -7,3 +7,5 @@ char *image_name_problem(const char *image);
 const char *image_default_pull_policy(const char *image);
 /* "busybox" becomes "docker.io/library/busybox:latest". The caller frees the result. */
 char *image_name_qualify(const char *name);
+/* The same without tag and digest: "docker.io/library/busybox". */
+char *image_name_repository(const char *name);
