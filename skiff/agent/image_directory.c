@@ -1,5 +1,6 @@
 /* The directory is polled, because it may be a link or a mount that comes later. A record beside
- * containerd's images says which archives have been imported, so that a boot reads none again. */
+ * containerd's images says which archives have been imported, so that a boot reads none again.
+ * An archive is imported again when one of its images has been removed or is incomplete. */
 #include "skiff/agent/image_directory.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -15,9 +16,10 @@
 #include "skiff/base/files.h"
 #include "skiff/base/json_file.h"
 #include "skiff/node/image_archive.h"
+#include "skiff/node/image_repair.h"
 #include "skiff/node/layers.h"
 
-enum { POLL_MS = 2000, LAST_RETRY_MS = 3600 * 1000 };
+enum { POLL_MS = 2000, RECHECK_MS = 20000, LAST_RETRY_MS = 3600 * 1000 };
 
 /* A map from each archive's path to a stamp that changes with its content. */
 static cJSON *list_archives(void)
@@ -27,7 +29,8 @@ static cJSON *list_archives(void)
     for (char **name = names; *name; name++) {
         cleanup_free char *path = mem_printf(IMAGES_DIR "/%s", *name);
         struct stat status;
-        if (fnmatch("*.@(tar?(.gz|.zst|.xz|.bz2)|tgz|tzst|txz|tbz)", *name, FNM_EXTMATCH) != 0 ||
+        if (fnmatch("*.@(tar?(.gz|.zst|.xz|.bz2|.lz4)|tgz|tzst|txz|tbz?(2))", *name,
+                    FNM_EXTMATCH) != 0 ||
             stat(path, &status) != 0 || !S_ISREG(status.st_mode))
             continue;
         cleanup_free char *stamp =
@@ -38,29 +41,45 @@ static cJSON *list_archives(void)
     return archives;
 }
 
-static bool is_imported(const cJSON *archive, const cJSON *entry, const cJSON *present)
+/* The names of the images that containerd can run, as a new array. */
+static cJSON *list_usable(const struct machine *machine, struct error **err)
+{
+    cleanup_json cJSON *images = image_repair_survey(machine, err);
+    cJSON *names = images ? cJSON_CreateArray() : NULL;
+    const cJSON *image;
+    cJSON_ArrayForEach (image, images)
+        if (json_bool(image, "isComplete", false) || json_bool(image, "isUnpacked", false))
+            json_append_str(names, json_str(image, "name"));
+    return names;
+}
+
+static bool has_lost_images(const cJSON *entry, const cJSON *usable)
 {
     const cJSON *name;
     cJSON_ArrayForEach (name, json_get(entry, "images"))
-        if (!cJSON_IsString(name) || !json_has_str(present, name->valuestring))
-            return false;
-    return json_equal(archive, json_get(entry, "stamp"));
+        if (!cJSON_IsString(name) || !json_has_str(usable, name->valuestring))
+            return true;
+    return false;
 }
 
-/* Returns its new entry for the record. */
+/* Returns its new entry for the record. That omits what even an import does not make usable. */
 static cJSON *import_archive(const struct machine *machine, const cJSON *archive,
                              struct error **err)
 {
     cleanup_close int file = open(archive->string, O_RDONLY | O_CLOEXEC);
     if (file < 0)
         error_set_errno(err, errno, "open");
-    cJSON *names = file < 0 ? NULL : image_archive_import(machine, file, NULL, err);
-    if (!names)
+    cleanup_json cJSON *names = file < 0 ? NULL : image_archive_import(machine, file, NULL, err);
+    cleanup_json cJSON *usable = names ? list_usable(machine, err) : NULL;
+    if (!usable)
         return NULL;
     log_info("Imported an image archive", "file", archive->string);
     cJSON *entry = cJSON_CreateObject();
     json_set_str(entry, "stamp", archive->valuestring);
-    json_set(entry, "images", names);
+    const cJSON *name;
+    cJSON_ArrayForEach (name, names)
+        if (json_has_str(usable, name->valuestring))
+            json_append_str(json_ensure_array(entry, "images"), name->valuestring);
     return entry;
 }
 
@@ -68,8 +87,7 @@ static void import_changed(const struct machine *machine, const cJSON *archives,
                            struct buf *problems)
 {
     struct error *err = NULL;
-    cleanup_json cJSON *present =
-        layers_recover(machine, &err) ? image_names_list(machine, &err) : NULL;
+    cleanup_json cJSON *present = layers_recover(machine, &err) ? list_usable(machine, &err) : NULL;
     agent_note_problem(problems, "import the archives in " IMAGES_DIR, &err);
     if (!present)
         return;
@@ -79,7 +97,10 @@ static void import_changed(const struct machine *machine, const cJSON *archives,
     const cJSON *archive;
     cJSON_ArrayForEach (archive, archives) {
         const cJSON *known = json_get(before, archive->string);
-        cJSON *entry = is_imported(archive, known, present)
+        bool is_lost = has_lost_images(known, present);
+        if (is_lost)
+            image_repair(machine, NULL);
+        cJSON *entry = !is_lost && json_equal(archive, json_get(known, "stamp"))
                            ? json_dup(known)
                            : import_archive(machine, archive, &err);
         agent_note_problem(problems, archive->string, &err);
@@ -90,29 +111,47 @@ static void import_changed(const struct machine *machine, const cJSON *archives,
     agent_note_problem(problems, "record the imported archives", &err);
 }
 
-static bool run_pass(const cJSON *archives)
+/* Sets *database to the path of containerd's, which the caller frees. */
+static bool run_pass(const cJSON *archives, char **database)
 {
     cleanup_machine struct machine machine = {0};
     cleanup_buf struct buf problems = {0};
     if (!agent_load_machine(&machine, NULL))
         return false;
+    free(*database);
+    *database = mem_printf("%s/io.containerd.metadata.v1.bolt/meta.db",
+                           settings_text(machine.settings, "containerd.root"));
     if (machine_runs_pods(&machine) && archives->child)
         import_changed(&machine, archives, &problems);
     agent_publish_problems(AGENT_IMAGES, &problems);
     return !problems.len;
 }
 
+static int64_t modified_ns(const char *path)
+{
+    struct stat status;
+    return path && stat(path, &status) == 0
+               ? status.st_mtim.tv_sec * INT64_C(1000000000) + status.st_mtim.tv_nsec
+               : 0;
+}
+
 static void *watch_directory(void *unused)
 {
     cleanup_json cJSON *previous = list_archives();
+    cleanup_free char *database = NULL;
+    int64_t checked_ns = 0; /* the database's time before the last pass */
     for (int64_t due_ms = 0, retry_ms = POLL_MS; !component_stopping(); time_sleep_ms(POLL_MS)) {
         cJSON *archives = list_archives();
         if (!json_equal(archives, previous)) { /* a file may still be growing */
-            due_ms = 0;
+            due_ms = checked_ns = 0;
             retry_ms = POLL_MS;
-        } else if (time_monotonic_ms() >= due_ms) {
-            retry_ms = backoff_double(retry_ms, LAST_RETRY_MS);
-            due_ms = run_pass(archives) ? INT64_MAX : time_monotonic_ms() + retry_ms;
+        } else if (time_monotonic_ms() >= due_ms &&
+                   (!checked_ns || modified_ns(database) != checked_ns)) {
+            int64_t before_ns = modified_ns(database);
+            bool ok = run_pass(archives, &database);
+            checked_ns = ok ? before_ns : 0;
+            retry_ms = ok ? POLL_MS : backoff_double(retry_ms, LAST_RETRY_MS);
+            due_ms = time_monotonic_ms() + (ok ? RECHECK_MS : retry_ms);
         }
         cJSON_Delete(previous);
         previous = archives;

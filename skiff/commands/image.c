@@ -1,5 +1,6 @@
 /* `skiff image`: imports an archive on this node, or hands a directory to the sandbox's script,
- * which builds an image from it. With --bundled it imports one of Skiff's own images again.
+ * which builds an image from it. With --bundled it imports one of Skiff's own images again, and
+ * with --repair it repairs damaged ones.
  * It does not take the machine's lock, because it changes nothing but containerd's images. */
 #include "skiff/commands/image.h"
 #include <errno.h>
@@ -13,6 +14,7 @@
 #include "skiff/commands/sandbox.h"
 #include "skiff/machine/revision.h"
 #include "skiff/node/image_archive.h"
+#include "skiff/node/image_repair.h"
 #include "skiff/node/images.h"
 
 /* An archive may be read twice, which a pipe does not allow. Returns an unnamed copy, or -1. */
@@ -110,10 +112,20 @@ static bool import_bundled(char **argv, struct error **err)
     return false;
 }
 
+static bool repair(char **argv, struct error **err)
+{
+    cleanup_machine struct machine machine = {0};
+    if (argv[2])
+        error_setf(err, "usage: skiff image --repair");
+    return !argv[2] && machine_load(&machine, err) && image_repair(&machine, err);
+}
+
 static bool run(const struct invocation *invocation, struct error **err)
 {
     if (invocation->argv[1] && same_text(invocation->argv[1], "--bundled"))
         return import_bundled(invocation->argv, err);
+    if (invocation->argv[1] && same_text(invocation->argv[1], "--repair"))
+        return repair(invocation->argv, err);
     cleanup_free char *script = paths_find_shipped("deploy/image");
     if (script && (sandbox_exists() || !machine_is_set_up()))
         return sandbox_run(invocation, err);
@@ -145,7 +157,8 @@ const struct command command_image = {
         "Imports an archive of `docker save` or `podman save`, compressed or not, on this node.\n"
         "\"-\" reads it from standard input. A second argument gives the image another name.\n"
         "Archives in " IMAGES_DIR " are imported without this command.\n"
-        "--bundled NAME:TAG imports one of Skiff's own images again, as the kubelet does by itself.\n\n"
+        "--bundled NAME:TAG imports one of Skiff's own images again, and --repair discards the damaged\n"
+        "parts of all images, so that they can be pulled again. The kubelet does both by itself.\n\n"
         "Building an image from a directory needs the package skiff-sandbox. If this machine has a\n"
         "sandbox, the image goes to the sandbox's nodes instead.",
     .examples = "sudo skiff image shop.tar.gz\n"

@@ -34,8 +34,11 @@ char *image_full_name(const char *name, struct error **err)
 /* NULL if the archive is not compressed. */
 static const char *decompressor_of(int archive)
 {
-    static const char *const formats[][2] = {
-        {"\x1f\x8b", "gzip"}, {"\x28\xb5\x2f\xfd", "zstd"}, {"\3757zXZ", "xz"}, {"BZh", "bzip2"}};
+    static const char *const formats[][2] = {{"\x1f\x8b", "gzip"},
+                                             {"\x28\xb5\x2f\xfd", "zstd"},
+                                             {"\3757zXZ", "xz"},
+                                             {"BZh", "bzip2"},
+                                             {"\x04\x22\x4d\x18", "lz4"}};
     char start[8] = "";
     if (pread(archive, start, sizeof start - 1, 0) > 0)
         for (size_t i = 0; i < ARRAY_LEN(formats); i++)
@@ -81,18 +84,35 @@ static cJSON *run_import(const struct machine *machine, int archive, const char 
     return images;
 }
 
-static bool add_name(const struct machine *machine, const char *image, const char *name,
-                     cJSON *names, struct error **err)
+/* The kubelet takes an image with a digest in its name for one that it can pull again. */
+static bool add_full_name(const struct machine *machine, const char *image, const char *full,
+                          cJSON *names, struct error **err)
 {
     cleanup_free char *socket = containerd_socket(machine);
-    cleanup_free char *full = image_full_name(name, err);
-    if (!full ||
-        (!same_text(full, image) &&
-         !process_run(ARGV(CTR_IMAGES(socket), "tag", "--force", image, full), -1, NULL, err)))
+    if ((!same_text(full, image) &&
+         !process_run(ARGV(CTR_IMAGES(socket), "tag", "--force", image, full), -1, NULL, err)) ||
+        (strchr(full, '@') &&
+         !process_run(ARGV(CTR_IMAGES(socket), "label", full, "io.cri-containerd.pinned=pinned"),
+                      -1, NULL, err)))
         return false;
     if (!json_has_str(names, full))
         json_append_str(names, full);
     return true;
+}
+
+/* CRI never finds NAME:TAG@DIGEST, so that becomes NAME:TAG and NAME@DIGEST. */
+static bool add_name(const struct machine *machine, const char *image, const char *name,
+                     cJSON *names, struct error **err)
+{
+    cleanup_free char *full = image_full_name(name, err);
+    char *digest = full ? strchr(full, '@') : NULL;
+    if (!digest)
+        return full && add_full_name(machine, image, full, names, err);
+    cleanup_free char *repository = image_name_repository(full);
+    cleanup_free char *by_digest = mem_printf("%s%s", repository, digest);
+    *digest = '\0';
+    return (same_text(full, repository) || add_full_name(machine, image, full, names, err)) &&
+           add_full_name(machine, image, by_digest, names, err);
 }
 
 cJSON *image_archive_import(const struct machine *machine, int archive, const char *name,
@@ -135,16 +155,4 @@ bool image_archive_restore(const struct machine *machine, const char *path, stru
     if (!images)
         error_wrap(err, "%s", path);
     return images != NULL;
-}
-
-cJSON *image_names_list(const struct machine *machine, struct error **err)
-{
-    cleanup_free char *socket = containerd_socket(machine);
-    cleanup_buf struct buf output = {0};
-    if (!process_run(ARGV(CTR_IMAGES(socket), "list", "--quiet"), -1, &output, err))
-        return NULL;
-    cJSON *names = cJSON_CreateArray();
-    for (char *rest = output.data, *line; (line = strsep(&rest, "\n"));)
-        json_append_str(names, line);
-    return names;
 }

@@ -11,5 +11,3 @@ cJSON *image_archive_import(const struct machine *machine, int archive, const ch
                             struct error **err);
 /* Imports what image_transfer_export() has written, if the file exists, and adds no names. */
 bool image_archive_restore(const struct machine *machine, const char *path, struct error **err);
-/* The names of all images that containerd has, as a new array. */
-cJSON *image_names_list(const struct machine *machine, struct error **err);

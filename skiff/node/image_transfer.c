@@ -10,6 +10,7 @@
 #include "skiff/node/containerd.h"
 #include "skiff/node/image_archive.h"
 #include "skiff/node/image_rebuild.h"
+#include "skiff/node/image_repair.h"
 #include "skiff/node/inventory.h"
 #include "skiff/node/runtime.h"
 #include "skiff/node/services.h"
@@ -30,31 +31,6 @@ static bool is_generated_name(const char *name)
     return text_after(name, "sha256:") || text_after(name, "import-2");
 }
 
-/* Returns a new array of {name, digest, status, isUnpacked}. */
-static cJSON *check_images(const struct machine *machine, struct error **err)
-{
-    cleanup_free char *socket = containerd_socket(machine);
-    cleanup_buf struct buf listing = {0};
-    if (!process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "check",
-                          "--snapshotter", runtime_current_snapshotter(machine)),
-                     -1, &listing, err))
-        return NULL;
-    cJSON *images = cJSON_CreateArray();
-    for (char *rest = listing.data, *line; (line = strsep(&rest, "\n"));) {
-        char name[1024], digest[160], status[16];
-        if (sscanf(line, "%1023s %*s %159s %15s", name, digest, status) != 3 ||
-            !text_after(digest, "sha"))
-            continue;
-        cJSON *image = cJSON_CreateObject();
-        json_set_str(image, "name", name);
-        json_set_str(image, "digest", digest);
-        json_set_str(image, "status", status);
-        json_set_bool(image, "isUnpacked", strstr(line, " true") != NULL);
-        cJSON_AddItemToArray(images, image);
-    }
-    return images;
-}
-
 static bool has_given_name(const cJSON *images, const char *digest)
 {
     const cJSON *image;
@@ -70,11 +46,11 @@ static bool has_given_name(const cJSON *images, const char *digest)
 static bool list_images(const struct machine *machine, const char *skipped, cJSON *command,
                         cJSON *unpacked, struct buf *incomplete, struct error **err)
 {
-    cleanup_json cJSON *images = check_images(machine, err);
+    cleanup_json cJSON *images = image_repair_survey(machine, err);
     const cJSON *image;
     cJSON_ArrayForEach (image, images) {
         const char *name = json_str(image, "name"), *digest = json_str(image, "digest");
-        bool is_complete = same_text(json_str(image, "status"), "complete");
+        bool is_complete = json_bool(image, "isComplete", false);
         if (one_of(name, skipped))
             continue;
         if (!is_complete && !json_bool(image, "isUnpacked", false))

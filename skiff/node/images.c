@@ -13,6 +13,7 @@
 #include "common/base/text.h"
 #include "skiff/machine/kind_node.h"
 #include "skiff/node/containerd.h"
+#include "skiff/node/image_repair.h"
 #include "skiff/node/runtime.h"
 #include "common/base/timefmt.h"
 #include "skiff/base/task.h"
@@ -169,6 +170,9 @@ bool images_import_one(const struct machine *machine, const char *name, struct e
         cleanup_free char *socket = containerd_socket(machine);
         cleanup_free char *stamp = images_stamp(images[i].file);
         cleanup_free char *label = mem_printf(STAMP_LABEL "=%s", stamp);
+        if (import_image(machine, socket, &images[i], label, NULL))
+            return true;
+        image_repair(machine, NULL);
         return import_image(machine, socket, &images[i], label, err);
     }
     error_setf(err, "%s does not come with Skiff; these images do: %s", name,

@@ -88,7 +88,7 @@ static bool is_unrecorded(const struct snapshot *s, const char *record)
     return s->is_layer && !(record && strstr(record, s->name));
 }
 
-/* Whatever is built on a snapshot must go first. Its containers have ended with the last boot. */
+/* Whatever is built on a snapshot must go first. Its containers must have ended. */
 static void remove_with_children(struct snapshots *list, struct snapshot *s)
 {
     for (size_t i = 0; i < list->count; i++)
@@ -120,6 +120,76 @@ static void unpack_images(const struct machine *machine)
             log_warn("Could not unpack an image", "digest", digest, "err", error_message(err));
     }
     strmap_clear(&done, NULL);
+}
+
+/* containerd notices a missing directory only when it builds on the layer. */
+static bool has_lost_files(const struct machine *machine, const char *layer)
+{
+    cleanup_free char *socket = containerd_socket(machine);
+    cleanup_free char *view = mem_printf("skiff-check-%ld", (long)getpid());
+    cleanup_buf struct buf output = {0};
+    if (!process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "snapshots",
+                          "--snapshotter", runtime_current_snapshotter(machine), "view", view,
+                          layer),
+                     -1, &output, NULL))
+        return strstr(buf_str(&output), "failed to stat parent") &&
+               strstr(buf_str(&output), "no such file or directory");
+    run_on_snapshots(machine, "delete", view, NULL, NULL);
+    return false;
+}
+
+/* What `ctr` prints about the IDs of containers, without the pods' sandboxes, and of tasks. */
+struct users {
+    struct buf containers, tasks;
+};
+
+static bool list_users(const struct machine *machine, struct users *users, struct error **err)
+{
+    cleanup_free char *socket = containerd_socket(machine);
+    return process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "containers",
+                            "list", "--quiet", "labels.\"io.cri-containerd.kind\"!=sandbox"),
+                       -1, &users->containers, err) &&
+           process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "tasks", "list",
+                            "--quiet"),
+                       -1, &users->tasks, err);
+}
+
+/* A container's snapshot is named by its ID. */
+static bool is_running_on(const struct snapshots *list, const struct snapshot *s,
+                          const struct users *users)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (*list->items[i].name && strcmp(list->items[i].parent, s->name) == 0 &&
+            is_running_on(list, &list->items[i], users))
+            return true;
+    return strstr(buf_str(&users->containers), s->name) && strstr(buf_str(&users->tasks), s->name);
+}
+
+bool layers_repair(const struct machine *machine, struct error **err)
+{
+    cleanup_snapshots struct snapshots list = {.machine = machine};
+    struct users users = {0};
+    bool ok = list_snapshots(&list, err) && list_users(machine, &users, err);
+    const char *busy = NULL;
+    for (size_t i = 0; ok && i < list.count; i++) {
+        struct snapshot *s = &list.items[i];
+        if (!s->is_layer || !has_lost_files(machine, s->name))
+            continue;
+        if (is_running_on(&list, s, &users)) { /* what they have written would be lost */
+            busy = s->name;
+            continue;
+        }
+        log_info("Removing a layer whose files are missing", "name", s->name);
+        remove_with_children(&list, s);
+    }
+    buf_free(&users.containers);
+    buf_free(&users.tasks);
+    if (ok)
+        unpack_images(machine);
+    if (busy)
+        error_setf(err, "the layer %s has lost its files; delete the pods that still run on it",
+                   busy);
+    return ok && !busy;
 }
 
 static bool is_first_start(const struct machine *machine)
