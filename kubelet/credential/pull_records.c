@@ -1,7 +1,8 @@
 /* The records are one JSON file, which is written only when they change:
  *   images       {image ID: {repository: [grant]}}
  *   pulling      the names of images that are being pulled with a pod's credentials
- *   interrupted  those that were when a kubelet stopped
+ *   interrupted  those whose pull may have ended unnoticed, for example when a kubelet stopped
+ *   incomplete   true once the file has been unreadable
  * A grant is ANY_POD, the UID of a Secret or ServiceAccount, or the hash of a credential. */
 #include "kubelet/credential/pull_records.h"
 #include <pthread.h>
@@ -73,10 +74,12 @@ struct pull_records *pull_records_load(const char *root_dir, const struct pull_p
     cleanup_buf struct buf text = {0};
     cleanup_json cJSON *saved =
         buf_read_file(&text, r->path, NULL) ? json_parse(buf_str(&text), text.len, NULL) : NULL;
-    if (!cJSON_IsObject(saved) && access(r->path, F_OK) == 0)
-        log_error("Cannot read the records of image pulls; the node's images count as preloaded",
-                  "path", r->path);
     r->all = cJSON_IsObject(saved) ? json_dup(saved) : cJSON_CreateObject();
+    if (!cJSON_IsObject(saved) && access(r->path, F_OK) == 0) {
+        log_error("Cannot read the records of image pulls; pods must pull their images again",
+                  "path", r->path);
+        json_set_bool(r->all, "incomplete", true);
+    }
     json_remove(r->all, "pulling");
     r->images = ensure_member(r->all, "images", false);
     r->pulling = ensure_member(r->all, "pulling", true);
@@ -132,6 +135,17 @@ void pull_records_end(struct pull_records *r, const char *image)
         return;
     pthread_mutex_lock(&r->lock);
     unlock_and_save(r, remove_name(r->pulling, image));
+}
+
+void pull_records_set_interrupted(struct pull_records *r, const char *image, bool is_interrupted)
+{
+    if (!r)
+        return;
+    pthread_mutex_lock(&r->lock);
+    bool was_interrupted = remove_name(r->interrupted, image);
+    if (is_interrupted)
+        json_append_str(r->interrupted, image);
+    unlock_and_save(r, is_interrupted != was_interrupted);
 }
 
 void pull_records_remove(struct pull_records *r, const char *id)
@@ -193,14 +207,16 @@ static bool is_public(const cJSON *record)
     return false;
 }
 
-/* A runtime also finds an image by its ID, which must not be a way around its records. */
-static bool has_name_in(const struct cri *cri, const char *id, const char *repository)
+/* A runtime also finds an image by its ID, which must not be a way around its records. A pull adds
+ * a name with a digest, which an imported image lacks. */
+static bool has_name_in(const struct cri *cri, const char *id, const char *repository,
+                        bool must_be_imported)
 {
     cleanup_message Runtime__V1__ListImagesResponse *list = cri_list_images(cri, 0, NULL);
     bool found = false;
     for (size_t i = 0; list && i < list->n_images; i++) {
         const Runtime__V1__Image *image = list->images[i];
-        if (!same_text(image->id, id))
+        if (!same_text(image->id, id) || (must_be_imported && image->n_repo_digests))
             continue;
         for (size_t n = 0; n < image->n_repo_tags; n++)
             found |= is_in_repository(image->repo_tags[n], repository);
@@ -231,9 +247,11 @@ bool pull_records_allow(struct pull_records *r, const char *image, const char *i
                       (hash && json_has_str(grants, hash));
     }
     bool may_be_private = record ? !is_public(record) : r->pulling->child || r->interrupted->child;
+    bool is_incomplete = json_bool(r->all, "incomplete", false);
     pthread_mutex_unlock(&r->lock);
     return is_granted || (is_preloaded && trusts_preloaded(r, repository) &&
-                          (!may_be_private || has_name_in(r->cri, id, repository)));
+                          (!(may_be_private || is_incomplete) ||
+                           has_name_in(r->cri, id, repository, is_incomplete)));
 }
 
 static bool add_grant(cJSON *grants, const char *grant)

@@ -25,6 +25,8 @@ struct pull_secret {
  * image is not taken for one that an administrator has imported. */
 bool pull_records_begin(struct pull_records *r, const char *image, struct error **err);
 void pull_records_end(struct pull_records *r, const char *image);
+/* True: such a pull may have ended unnoticed, so that state lasts. False: the image is absent. */
+void pull_records_set_interrupted(struct pull_records *r, const char *image, bool is_interrupted);
 /* Records a successful pull. `secret` is NULL if the node could pull the image without one. */
 void pull_records_add(struct pull_records *r, const char *image, const char *id,
                       const struct pull_secret *secret);
