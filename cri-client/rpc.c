@@ -123,22 +123,29 @@ static void pluck(grpc_completion_queue *cq, void *tag)
     grpc_completion_queue_pluck(cq, tag, gpr_inf_future(GPR_CLOCK_REALTIME), NULL);
 }
 
-static _Thread_local const atomic_bool *cancel_flag;
+static _Thread_local struct cancel_check {
+    bool (*should_cancel)(void *userdata);
+    void *userdata;
+} cancel_check;
 
-void rpc_cancel_on(const atomic_bool *flag)
+void rpc_cancel_when(bool (*should_cancel)(void *userdata), void *userdata)
 {
-    cancel_flag = flag;
+    cancel_check = (struct cancel_check){should_cancel, userdata};
 }
 
 static void pluck_or_cancel(grpc_completion_queue *cq, void *tag, grpc_call *call)
 {
     enum { CHECK_MS = 250 };
-    while (cancel_flag && !atomic_load(cancel_flag)) {
+    const struct cancel_check check = cancel_check;
+    for (bool cancelled = false; check.should_cancel && !cancelled;) {
         gpr_timespec next = gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_millis(CHECK_MS, GPR_TIMESPAN));
         if (grpc_completion_queue_pluck(cq, tag, next, NULL).type != GRPC_QUEUE_TIMEOUT)
             return;
+        cancel_check.should_cancel = NULL; /* it may make calls of its own */
+        cancelled = check.should_cancel(check.userdata);
+        cancel_check = check;
     }
-    if (cancel_flag)
+    if (check.should_cancel)
         grpc_call_cancel(call, NULL);
     pluck(cq, tag);
 }

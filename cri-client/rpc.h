@@ -1,7 +1,6 @@
 /* gRPC calls over a Unix socket, by gRPC core's C API: blocking unary calls with a deadline, and
  * server streams. Thread-safe. Bytes in, bytes out; protobuf stays with the caller. */
 #pragma once
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -24,8 +23,9 @@ bool rpc_unary(struct rpc_client *c, const char *method, const void *request, si
 bool rpc_unary_with(struct rpc_client *c, const char *header, const char *value, const char *method,
                     const void *request, size_t len, int64_t timeout_ms, struct buf *answer,
                     struct error **err);
-/* From now on, this thread's unary calls are cancelled soon after *flag is set. NULL ends that. */
-void rpc_cancel_on(const atomic_bool *flag);
+/* From now on, this thread's unary calls ask the function four times a second while they wait, and
+ * are cancelled when it returns true. NULL ends that. */
+void rpc_cancel_when(bool (*should_cancel)(void *userdata), void *userdata);
 /* Calls on_message on this thread for each message until the stream ends, on_message returns false,
  * or rpc_client_stop() is called. Returns true when the server ended the stream without an error.
  */

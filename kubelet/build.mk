@@ -2,7 +2,7 @@
 KUBELET_PROTOS := kubelet/cri/containerd_events kubelet/cri/containerd_snapshots \
 	kubelet/cri/containerd_tasks kubelet/csi/csi kubelet/csi/registration kubelet/dra/dra \
 	kubelet/devices/devices
-KUBELET_PROTOS += kubelet/server/pods_api
+KUBELET_PROTOS += kubelet/server/pods_api kubelet/cri/containerd_content
 GENHDR_kubelet := $(GENHDR_cri-client) $(KUBELET_PROTOS:%=$(BUILD)/gen/%.pb-c.h)
 GENOBJ_kubelet := $(KUBELET_PROTOS:%=$(BUILD)/obj/gen/%.pb-c.o)
 

@@ -22,14 +22,15 @@ char *credential_repository(struct arena *a, const char *image);
  * plug-in's pattern stand for this repository? Globs match within one part of the host's name. */
 bool credential_matches(const char *pattern, const char *repository);
 
-/* From the text of a .dockerconfigjson or the older .dockercfg; longer keys first. Nothing from
- * what is no such text. */
-void credentials_from_docker_config(struct credentials *c, struct arena *a, const char *text,
-                                    size_t len, const char *repository);
+/* From the text of a .dockerconfigjson or the older .dockercfg; longer keys first. Fails if the
+ * text, or an entry for this repository, is unusable; the other entries are still added. */
+bool credentials_from_docker_config(struct credentials *c, struct arena *a, const char *text,
+                                    size_t len, const char *repository, struct error **err);
 
 /* --- plug-ins (provider.c) --- */
 struct credential_providers;
-/* config: a CredentialProviderConfig (YAML or JSON); bin_dir: where the programs are. */
+/* config: a CredentialProviderConfig (YAML or JSON), or a directory of them; bin_dir: where the
+ * programs are. */
 struct credential_providers *credential_providers_load(const char *config, const char *bin_dir,
                                                        struct error **err);
 /* The same from a text; for tests. */
@@ -39,10 +40,11 @@ void credential_providers_free(struct credential_providers *p);
 /* Does one of the plug-ins for this image have tokenAttributes? */
 bool credential_providers_use_account(const struct credential_providers *p, const char *image);
 struct provider_account;
-/* Asks the plug-ins that are for this image, or their cache. What fails is logged. Blocks. NULL
- * providers: none. With `who`, only those with tokenAttributes are asked; with NULL, the others. */
+/* Asks the plug-ins that are for this image, or their cache. What fails is logged, and appended to
+ * `notes` after "; ". Blocks. NULL providers: none. With `who`, only those with tokenAttributes are
+ * asked; with NULL, the others. */
 void credentials_from_providers(struct credentials *c, struct arena *a,
                                 struct credential_providers *p, const char *image,
-                                const struct provider_account *who);
+                                const struct provider_account *who, struct buf *notes);
 void credential_add(struct credentials *c, struct arena *a, const char *username,
                     const char *password, const char *token);

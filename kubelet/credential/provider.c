@@ -1,7 +1,9 @@
 /* Credential provider plug-ins: programs that are asked for an image's credentials by JSON on their
  * standard input. The pulling thread waits up to 60 s for the answer, which is cached per image,
  * per registry or globally, as its cacheKeyType says. */
+#include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <pthread.h>
 #include <string.h>
 #include "common/linux/child.h"
@@ -98,8 +100,7 @@ struct credential_providers *credential_providers_parse(const char *text, size_t
     return out;
 }
 
-struct credential_providers *credential_providers_load(const char *path, const char *bin_dir,
-                                                       struct error **err)
+static struct credential_providers *load_file(const char *path, const char *bin_dir, struct error **err)
 {
     cleanup_buf struct buf text = {0};
     if (!buf_read_file(&text, path, err))
@@ -109,6 +110,56 @@ struct credential_providers *credential_providers_load(const char *path, const c
     if (!p)
         error_wrap(err, "%s", path);
     return p;
+}
+
+static int is_config_name(const struct dirent *entry)
+{
+    return fnmatch("*.@(json|yaml|yml)", entry->d_name, FNM_EXTMATCH) == 0;
+}
+
+/* Adds the providers of a file to *all, which is NULL at first. */
+static bool add_file(struct credential_providers **all, const char *path, const char *bin_dir, struct error **err)
+{
+    struct credential_providers *more = load_file(path, bin_dir, err);
+    if (!more || !*all) {
+        *all = more ? more : *all;
+        return more != NULL;
+    }
+    cJSON *list = json_get((*all)->config, "providers");
+    const cJSON *added, *known, *duplicate = NULL;
+    cJSON_ArrayForEach (added, json_get(more->config, "providers")) {
+        cJSON_ArrayForEach (known, list)
+            if (json_equal_at(known, added, "name"))
+                duplicate = added;
+        cJSON_AddItemToArray(list, json_dup(added));
+    }
+    if (duplicate)
+        error_setf(err, "%s: providers.name: Duplicate value: \"%s\"", path, json_str(duplicate, "name"));
+    credential_providers_free(more);
+    return !duplicate;
+}
+
+struct credential_providers *credential_providers_load(const char *path, const char *bin_dir,
+                                                       struct error **err)
+{
+    struct dirent **entries = NULL;
+    int count = scandir(path, &entries, is_config_name, alphasort);
+    if (count < 0)
+        return load_file(path, bin_dir, err);
+    struct credential_providers *all = NULL;
+    bool ok = true;
+    for (int i = 0; i < count; i++) {
+        cleanup_free char *file = mem_printf("%s/%s", path, entries[i]->d_name);
+        ok = ok && (entries[i]->d_type == DT_DIR || add_file(&all, file, bin_dir, err));
+        free(entries[i]);
+    }
+    free(entries);
+    if (ok && !all)
+        error_setf(err, "%s has no file named *.json, *.yaml or *.yml", path);
+    if (ok)
+        return all;
+    credential_providers_free(all);
+    return NULL;
 }
 
 static void cached_clear(struct cached *c)
@@ -286,7 +337,7 @@ bool credential_providers_use_account(const struct credential_providers *p, cons
 
 void credentials_from_providers(struct credentials *c, struct arena *a,
                                 struct credential_providers *p, const char *image,
-                                const struct provider_account *who)
+                                const struct provider_account *who, struct buf *notes)
 {
     if (!p)
         return;
@@ -298,9 +349,11 @@ void credentials_from_providers(struct credentials *c, struct arena *a,
             continue;
         cleanup_error struct error *failure = NULL;
         cleanup_json cJSON *auth = ask_provider(p, provider, repository, image, who, &failure);
-        if (failure)
+        if (failure) {
             log_error("Failed getting credential from external registry credential provider",
                       "err", error_message(failure));
+            buf_printf(notes, "; the credential provider %s failed (see the kubelet's log)", json_str_or(provider, "name", ""));
+        }
         cJSON_ArrayForEach(e, auth)
         {
             const char *user = json_str(e, "username"), *password = json_str(e, "password");

@@ -743,7 +743,7 @@ static char *chain_of(const struct cri *c, const char *image, struct error **err
 }
 
 /* CRI names the folder that has the images' files, and that is named after who made it. */
-static char *snapshotter(const struct cri *c, struct error **err)
+char *cri_snapshotter(const struct cri *c, struct error **err)
 {
     uint64_t used;
     cleanup_free char *folder = NULL;
@@ -790,14 +790,14 @@ static bool remove_view(const struct cri *c, const char *maker, const char *key,
 
 bool cri_remove_view(const struct cri *c, const char *key, struct error **err)
 {
-    cleanup_free char *maker = snapshotter(c, err);
+    cleanup_free char *maker = cri_snapshotter(c, err);
     return maker && remove_view(c, maker, key, err);
 }
 
 bool cri_view_image(const struct cri *c, const char *image, const char *key, struct image_view *out, struct error **err)
 {
     cleanup_free char *chain = chain_of(c, image, err);
-    cleanup_free char *maker = chain ? snapshotter(c, err) : NULL;
+    cleanup_free char *maker = chain ? cri_snapshotter(c, err) : NULL;
     if (!maker || !remove_view(c, maker, key, err))
         return false;
     Containerd__Services__Snapshots__V1__ViewSnapshotRequest request =

@@ -123,6 +123,8 @@ bool cri_remove_image(const struct cri *c, const char *image, struct error **err
 bool cri_reopen_log(const struct cri *c, const char *container_id, struct error **err);
 
 /* --- an image's file system, by containerd's own API --- */
+/* The name of containerd's snapshotter, which the caller frees. */
+char *cri_snapshotter(const struct cri *c, struct error **err);
 struct image_view {
     char *type, *source, *options; /* as mount(2) takes them; a "bind" is to be made read-only */
 };

@@ -10,6 +10,7 @@
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
 #include "kubelet/cri/bundled_images.h"
+#include "kubelet/cri/image_store.h"
 #include "kubelet/files/node_resolver.h"
 #include "kubelet/files/resolv.h"
 #include "kubelet/metrics.h"
@@ -98,7 +99,13 @@ static bool run_sandbox(struct pod *p, const cJSON *pod, struct arena *a, cri_sa
     if (!handler || !pod_user_namespace(p, pod, &users, err) || !ensure_sandbox_image(p->kubelet, err))
         return false;
     translate_sandbox_users(a, users, config);
-    return cri_run_sandbox(&p->kubelet->cri, config, handler, &id, err);
+    struct error *failure = NULL;
+    if (cri_run_sandbox(&p->kubelet->cri, config, handler, &id, &failure))
+        return true;
+    if (image_store_is_damaged(error_message(failure)))
+        bundled_images_repair(p->kubelet->bundled_images, p->kubelet->sandbox_image);
+    error_move(err, failure);
+    return false;
 }
 
 /* The kernel takes no longer one, and the runtime would only say "Invalid argument". */

@@ -1,5 +1,5 @@
 /* Finds or pulls the images of containers and image volumes, by pull policy. A sync never waits for
- * a pull: it runs as a pool job that tries each credential in turn and then wakes the pod. Failed
+ * a pull (image_pull.h) or a repair: it runs as a pool job that then wakes the pod. Failed
  * pulls back off from 10 s to 5 minutes. https://kubernetes.io/docs/concepts/containers/images/ */
 #include "common/json/json.h"
 #include "common/base/log.h"
@@ -7,11 +7,10 @@
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
 #include "common/pod/image_name.h"
-#include "cri-client/rpc.h"
-#include "kubelet/credential/provider_account.h"
 #include "kubelet/credential/pull_records.h"
 #include "kubelet/cri/bundled_images.h"
-#include "kubelet/pod/pod.h"
+#include "kubelet/cri/image_store.h"
+#include "kubelet/pod/image_pull.h"
 #include <string.h>
 
 /* "nginx" -> "nginx:latest"; a tag or digest stays. A ':' before the last '/' is a registry's port. */
@@ -20,98 +19,6 @@ static char *with_tag(const char *image)
     const char *slash = strrchr(image, '/');
     bool tagged = strchr(slash ? slash : image, ':') || strchr(image, '@');
     return mem_printf("%s%s", image, tagged ? "" : ":latest");
-}
-
-/* --- credentials --- */
-
-/* The credentials for an image. The first `secret_count` are the pod's own. */
-struct keyring {
-    struct arena arena;
-    struct credentials credentials;
-    struct pull_secret *secrets;
-    size_t secret_count;
-    bool api_is_down; /* so a Secret may be missing */
-};
-
-static void keyring_clear(struct keyring *keys)
-{
-    arena_free(&keys->arena);
-    free(keys->secrets);
-}
-#define cleanup_keyring __attribute__((cleanup(keyring_clear)))
-
-/* The credentials that were added last come from this Secret or ServiceAccount. */
-static void set_owner(struct keyring *keys, const struct kube_object *owner, bool is_secret)
-{
-    for (size_t i = keys->secret_count; i < keys->credentials.count; keys->secret_count = ++i) {
-        ARRAY_GROW(keys->secrets, i);
-        keys->secrets[i] = (struct pull_secret){arena_strdup(&keys->arena, owner->uid), is_secret ? keys->credentials.items[i] : NULL};
-    }
-}
-
-static bool is_outage(const struct error *failure)
-{
-    return failure && (failure->code == 0 || failure->code >= 500);
-}
-
-static void add_pod_credentials(struct pod *p, const cJSON *pod, const char *image, int64_t max_age_ms, struct keyring *keys)
-{
-    struct kubelet *k = p->kubelet;
-    const char *repository = credential_repository(&keys->arena, image);
-    const cJSON *e;
-    cJSON_ArrayForEach(e, json_path(pod, "spec.imagePullSecrets"))
-    {
-        const char *name = json_str(e, "name"), *ns = json_str_or(pod, "metadata.namespace", "");
-        cleanup_error struct error *failure = NULL;
-        cleanup_object struct kube_object *secret =
-            name ? object_cache_get(k->objects, "secrets", ns, name, max_age_ms, &failure) : NULL;
-        keys->api_is_down |= is_outage(failure);
-        if (failure)
-            kubelet_event(k, pod, NULL, "Warning", "FailedToRetrieveImagePullSecret",
-                          "Unable to retrieve some image pull secrets (%s); attempting to pull the image may not succeed.",
-                          name);
-        const cJSON *data = secret ? json_get(secret->json, "data") : NULL;
-        const char *text = json_map_str(data, ".dockerconfigjson");
-        if (!text)
-            text = json_map_str(data, ".dockercfg");
-        cleanup_buf struct buf config = {0};
-        if (!text || !buf_add_base64_decoded(&config, text, strlen(text)))
-            continue;
-        credentials_from_docker_config(&keys->credentials, &keys->arena, buf_str(&config), config.len, repository);
-        set_owner(keys, secret, true);
-    }
-}
-
-/* The pod's ServiceAccount, if a credential provider for the image uses it. */
-static struct kube_object *account_for_image(struct kubelet *k, const cJSON *pod, const char *image, struct error **err)
-{
-    const char *name = json_str_or(pod, "spec.serviceAccountName", "");
-    if (!*name || !credential_providers_use_account(k->credential_providers, image))
-        return NULL;
-    return object_cache_get(k->objects, "serviceaccounts", json_str_or(pod, "metadata.namespace", ""), name, 0, err);
-}
-
-static void add_account_credentials(struct kubelet *k, const cJSON *pod, const char *image, struct keyring *keys)
-{
-    cleanup_error struct error *failure = NULL;
-    cleanup_object struct kube_object *account = account_for_image(k, pod, image, &failure);
-    const struct provider_account who = {&k->api, pod, account ? account->json : NULL};
-    if (failure)
-        log_error("Could not read a ServiceAccount for a credential provider", "image", image, "err", error_message(failure));
-    else
-        credentials_from_providers(&keys->credentials, &keys->arena, k->credential_providers, image, &who);
-    if (account)
-        set_owner(keys, account, false);
-}
-
-static void add_node_credentials(struct kubelet *k, const char *image, struct arena *a, struct credentials *out)
-{
-    const char *repository = credential_repository(a, image);
-    credentials_from_providers(out, a, k->credential_providers, image, NULL);
-    cleanup_free char *path = mem_printf("%s/config.json", k->root_dir ? k->root_dir : "");
-    cleanup_buf struct buf own = {0};
-    if (buf_read_file(&own, path, NULL))
-        credentials_from_docker_config(out, a, buf_str(&own), own.len, repository);
 }
 
 /* --- whose it is --- */
@@ -123,6 +30,17 @@ void image_state_clear(struct image_state *s)
         free(*all[i]);
         *all[i] = NULL;
     }
+}
+
+void image_state_fail(struct image_state *s, const struct error *failure)
+{
+    int64_t now = time_now_micros() / 1000;
+    if (image_store_is_damaged(error_message(failure)) &&
+        !backoff_active(&s->repair_backoff, container_backoff, s->repair_backoff.updated_ms, now, NULL)) {
+        s->needs_repair = true;
+        backoff_next(&s->repair_backoff, container_backoff, now, now);
+    }
+    image_state_clear(s);
 }
 
 /* What an image is needed for: a container, or a volume of the pod. */
@@ -165,6 +83,9 @@ struct pull {
     struct pod *pod;
     char *container, *volume, *image, *shown; /* shown: as the pod names it */
     bool bundled;                             /* imported instead of pulled */
+    bool repairs;                             /* the image is on the node, but damaged */
+    bool may_pull;
+    unsigned stalls;
 };
 
 static void record_pull_event(struct pull *j, const char *type, const char *reason,
@@ -178,51 +99,68 @@ static void record_pull_event(struct pull *j, const char *type, const char *reas
     kubelet_event(j->pod->kubelet, o->json, path, type, reason, "%s", message);
 }
 
-/* Why an image cannot be had. Clusters without a way to any registry are common here: then also what to do. */
-static char *explain_failure(const char *error)
+/* Why an image cannot be had and, for the common mistakes, what to do. */
+static char *explain_failure(const char *error, bool repairs)
 {
-    static const char *const unreachable[] = {"dial tcp: lookup ", "network is unreachable", "no route to host"};
-    for (size_t i = 0; i < sizeof(unreachable) / sizeof(unreachable[0]); i++)
-        if (strstr(error, unreachable[i]))
-            return mem_printf("%s (this node does not reach the registry; `skiff image` imports an image "
-                              "without one)",
-                              error);
+#define UNREACHABLE "this node does not reach the registry; `skiff image` imports an image without one"
+    static const char *const advice[][2] = {
+        {"dial tcp: lookup ", UNREACHABLE},
+        {"network is unreachable", UNREACHABLE},
+        {"no route to host", UNREACHABLE},
+        {"server gave HTTP response to HTTPS client", "for a registry without TLS, list its http:// URL as its mirror in the setting registries"},
+        {"signed by unknown authority", "name the registry's CA as its caFile in the setting registries"},
+        {"429 Too Many Requests", "the registry limits the rate of pulls; use credentials or a mirror"},
+    };
+    if (repairs)
+        return mem_printf("%s (the node's copy is damaged; if it was imported, import it again)", error);
+    for (size_t i = 0; i < ARRAY_LEN(advice); i++)
+        if (strstr(error, advice[i][0]))
+            return mem_printf("%s (%s)", error, advice[i][1]);
     return mem_strdup(error);
 }
 
 /* Returns the image's ID, which the caller frees. */
-static char *pull_from_registry(struct pod *p, const cJSON *pod, const char *image, struct error **err)
+static char *fetch_image(const struct pull *j, const cJSON *pod, struct error **err)
 {
-    struct kubelet *k = p->kubelet;
-    cleanup_keyring struct keyring keys = {0};
-    add_pod_credentials(p, pod, image, 0, &keys);
-    add_account_credentials(k, pod, image, &keys);
-    add_node_credentials(k, image, &keys.arena, &keys.credentials);
-    const struct credentials credentials = keys.credentials;
-    if (keys.secret_count && !pull_records_begin(k->pull_records, image, err))
-        return NULL;
-    cri_sandbox_config *sandbox = translate_sandbox(&keys.arena, &k->translate, pod, 0, "");
+    struct kubelet *k = j->pod->kubelet;
+    if (j->bundled)
+        return bundled_images_ensure(k->bundled_images, &k->cri, j->image, err);
     struct error *failure = NULL;
-    char *ref = NULL;
-    bool ok = false;
-    size_t tries = 0;
-    rpc_cancel_on(&p->cancel_pulls);
-    do { /* without credentials once, with each of them otherwise */
-        error_free(failure);
-        failure = NULL;
-        cri_auth *auth = credentials.count ? credentials.items[tries] : NULL;
-        ok = cri_pull_image(&p->kubelet->cri, image, auth, sandbox, &ref, &failure);
-    } while (!ok && ++tries < credentials.count);
-    rpc_cancel_on(NULL);
-    if (ok && k->pull_records) {
-        cleanup_free char *id = NULL; /* CRI-O answers a pull with a digest instead */
-        cri_image_status(&k->cri, ref, &id, NULL);
-        pull_records_add(k->pull_records, image, id ? id : ref, tries < keys.secret_count ? &keys.secrets[tries] : NULL);
+    char *ref = image_pull(j->pod, pod, j->image, j->stalls, &failure);
+    if (ref)
+        return ref;
+    if (!j->repairs && image_store_is_damaged(error_message(failure))) /* containerd reuses the layers that it believes to have */
+        bundled_images_repair(k->bundled_images, NULL);
+    error_move(err, failure);
+    return NULL;
+}
+
+/* The same, with its events. An error's message is for the user. */
+static char *fetch_and_report(struct pull *j, const cJSON *pod, struct error **err)
+{
+    struct step *step = pod_step_begin(j->pod);
+    int64_t pull_began_us = time_monotonic_us();
+    cleanup_free char *pulling = mem_printf("Pulling image \"%s\"%s%s", j->shown, j->bundled ? " from Skiff's own files" : "",
+                                            j->repairs ? " again, because the node's copy is damaged" : "");
+    record_pull_event(j, "Normal", "Pulling", pulling);
+    int64_t started = time_monotonic_ms();
+    cleanup_error struct error *failure = NULL;
+    char *ref = fetch_image(j, pod, &failure);
+    double seconds = (double)(time_monotonic_ms() - started) / 1000;
+    cleanup_free char *why = ref ? NULL : explain_failure(error_message(failure), j->repairs);
+    cleanup_free char *told =
+        ref ? mem_printf("Successfully pulled image \"%s\" in %.3gs (%.3gs including waiting)", j->shown, seconds, seconds)
+            : mem_printf("Failed to pull image \"%s\": %s", j->shown, why);
+    if (ref || !atomic_load(&j->pod->cancel_pulls))
+        record_pull_event(j, ref ? "Normal" : "Warning", ref ? "Pulled" : "Failed", told);
+    step_phase("pull-image", j->container, pull_began_us, why);
+    if (ref) {
+        step_summarize("pulled the image %s", j->shown);
+    } else {
+        step_fail(told);
+        error_set(err, 0, error_is(failure, PULL_STALLED) ? PULL_STALLED : "", "%s", why);
     }
-    if (keys.secret_count)
-        pull_records_end(k->pull_records, image);
-    if (!ok)
-        error_move(err, failure);
+    step_end(step);
     return ref;
 }
 
@@ -233,37 +171,20 @@ static void pull_image(void *arg)
     pthread_mutex_lock(&p->lock);
     cleanup_object struct kube_object *o = kube_object_ref(p->object);
     pthread_mutex_unlock(&p->lock);
-    struct step *step = pod_step_begin(p);
-    int64_t pull_began_us = time_monotonic_us();
-    cleanup_free char *pulling = mem_printf("Pulling image \"%s\"%s", j->shown, j->bundled ? " from Skiff's own files" : "");
-    record_pull_event(j, "Normal", "Pulling", pulling);
-    int64_t started = time_monotonic_ms();
+    if (j->repairs)
+        bundled_images_repair(p->kubelet->bundled_images, j->bundled ? j->image : NULL);
     cleanup_error struct error *failure = NULL;
-    cleanup_free char *ref = j->bundled ? bundled_images_ensure(p->kubelet->bundled_images, &p->kubelet->cri, j->image, &failure)
-                                        : pull_from_registry(p, o->json, j->image, &failure);
-    bool ok = !failure;
-    double seconds = (double)(time_monotonic_ms() - started) / 1000;
-    cleanup_free char *why = ok ? NULL : explain_failure(error_message(failure));
-    cleanup_free char *told =
-        ok ? mem_printf("Successfully pulled image \"%s\" in %.3gs (%.3gs including waiting)", j->shown, seconds, seconds)
-           : mem_printf("Failed to pull image \"%s\": %s", j->shown, why);
-    if (ok || !atomic_load(&p->cancel_pulls))
-        record_pull_event(j, ok ? "Normal" : "Warning", ok ? "Pulled" : "Failed", told);
-    step_phase("pull-image", j->container, pull_began_us, why);
-    if (ok)
-        step_summarize("pulled the image %s", j->shown);
-    else
-        step_fail(told);
-    step_end(step);
+    cleanup_free char *ref = j->may_pull && !atomic_load(&p->cancel_pulls) ? fetch_and_report(j, o->json, &failure) : NULL;
     cleanup_free char *path = NULL;
     pthread_mutex_lock(&p->lock);
     struct image_state *s = state_of(p, &(struct user){j->container, j->volume}, &path);
     if (s) {
         s->pulling = false;
+        s->stalls = ref ? 0 : s->stalls + error_is(failure, PULL_STALLED);
         set_found(s, ref);
-        if (!ok) {
+        if (failure && !j->repairs) { /* a repair may have worked without the registry, and has its own back-off */
             int64_t now = time_now_micros() / 1000;
-            s->pull_error = mem_strdup(why);
+            s->pull_error = mem_strdup(failure->message);
             s->failed_ms = now;
             s->backoff_told = false;
             backoff_next(&s->backoff, container_backoff, now, now);
@@ -315,35 +236,16 @@ static bool backing_off(struct pod *p, const struct kube_object *o, struct image
     return active;
 }
 
-enum { SECRET_AGE_MS = 10000 };
-
-/* May the pod use an image that is on the node, without asking the registry? */
-static bool may_use_image(struct pod *p, const cJSON *pod, const struct user *u, const char *image, const char *id)
+/* *id is NULL if the image is absent. */
+static bool find_image(struct kubelet *k, const char *image, char **id, struct error **err)
 {
-    struct pull_records *records = p->kubelet->pull_records;
-    if (pull_records_allow(records, image, id, NULL) || (offline_is_active() && pod_has_run(pod)))
-        return true;
-    cleanup_keyring struct keyring keys = {0};
-    add_pod_credentials(p, pod, image, SECRET_AGE_MS, &keys);
-    for (size_t i = 0; i < keys.secret_count; i++)
-        if (pull_records_allow(records, image, id, &keys.secrets[i]))
-            return true;
-    cleanup_error struct error *failure = NULL;
-    cleanup_object struct kube_object *account = account_for_image(p->kubelet, pod, image, &failure);
-    if (account && pull_records_allow(records, image, id, &(struct pull_secret){account->uid, NULL}))
-        return true;
-    /* Containers must restart while the API is down. */
-    const struct runtime_container *last = u->container ? pod_instance(p, u->container, NULL) : NULL;
-    return (keys.api_is_down || is_outage(failure)) && last &&
-           last->hash == container_hash(pod_find_container(pod, u->container, NULL));
-}
-
-/* The pod will need them on a node that lacks the image. */
-static void warn_of_missing_secrets(struct pod *p, const cJSON *pod, const char *image)
-{
-    cleanup_keyring struct keyring keys = {0};
-    if (!offline_is_active())
-        add_pod_credentials(p, pod, image, SECRET_AGE_MS, &keys);
+    if (!cri_image_status(&k->cri, image, id, err))
+        return false;
+    if (!*id)
+        *id = image_store_find_by_digest(&k->cri, image);
+    if (!*id)
+        pull_records_set_interrupted(k->pull_records, image, false);
+    return true;
 }
 
 static bool ensure_image(struct pod *p, const struct kube_object *o, const struct user *u,
@@ -355,10 +257,13 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
     bool busy = s->pulling, known = s->ref != NULL;
     if (!busy && !known && (!s->name || strcmp(s->name, shown) != 0)) { /* another image does not wait for this one's back-off */
         image_state_clear(s);
-        s->backoff = (struct backoff){0};
+        s->backoff = s->repair_backoff = (struct backoff){0};
+        s->stalls = 0;
+        s->needs_repair = false;
         free(s->name);
         s->name = mem_strdup(shown);
     }
+    bool repairs = s->needs_repair;
     pthread_mutex_unlock(&p->lock);
     if (busy || known)
         return known;
@@ -370,22 +275,22 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
     }
     cleanup_free char *image = with_tag(shown);
     bool bundled = bundled_images_include(p->kubelet->bundled_images, image);
-    if (bundled || strcmp(policy, "Always") != 0 || (offline_is_active() && pod_has_run(o->json))) {
+    if (!repairs && (bundled || strcmp(policy, "Always") != 0 || (offline_is_active() && pod_has_run(o->json)))) {
         cleanup_free char *ref = NULL;
         cleanup_error struct error *failure = NULL;
-        if (!cri_image_status(&p->kubelet->cri, image, &ref, &failure)) {
+        if (!find_image(p->kubelet, image, &ref, &failure)) {
             cleanup_free char *message =
                 mem_printf("Failed to inspect image \"%s\": %s", shown, error_message(failure));
             image_fails(p, o, s, path, "ImageInspectError", message);
             pod_wake_after(p, 2000);
             return false;
         }
-        if (ref && (bundled || may_use_image(p, o->json, u, image, ref))) {
+        if (ref && (bundled || image_pull_is_optional(p, o->json, u->container, image, ref))) {
             pthread_mutex_lock(&p->lock);
             set_found(s, ref);
             pthread_mutex_unlock(&p->lock);
             step_summarize("image present");
-            warn_of_missing_secrets(p, o->json, image);
+            image_pull_check_secrets(p, o->json, image); /* the pod will need them on a node that lacks the image */
             kubelet_event(p->kubelet, o->json, path, "Normal", "Pulled",
                           "Container image \"%s\" already present on machine", shown);
             return true;
@@ -407,7 +312,11 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
     j->image = mem_strdup(image);
     j->shown = mem_strdup(shown);
     j->bundled = bundled;
+    j->repairs = repairs;
+    j->may_pull = bundled || strcmp(policy, "Never") != 0;
     pthread_mutex_lock(&p->lock);
+    j->stalls = s->stalls;
+    s->needs_repair = false;
     s->pulling = true;
     pthread_mutex_unlock(&p->lock);
     pool_run(p->kubelet->pulls && !bundled ? p->kubelet->pulls : p->kubelet->pool, pull_image, j);
@@ -445,10 +354,12 @@ bool pod_mount_image(struct pod *p, const struct kube_object *o, const cJSON *vo
     pthread_mutex_unlock(&p->lock);
     if (!ref) /* mounted by the kubelet that was here before us */
         return true;
-    if (image_volume_setup(&p->kubelet->volumes, o->json, volume, ref, err))
+    struct error *failure = NULL;
+    if (image_volume_setup(&p->kubelet->volumes, o->json, volume, ref, &failure))
         return true;
     pthread_mutex_lock(&p->lock);
-    image_state_clear(s);
+    image_state_fail(s, failure);
     pthread_mutex_unlock(&p->lock);
+    error_move(err, failure);
     return false;
 }

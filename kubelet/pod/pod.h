@@ -20,6 +20,9 @@ struct image_state {
     int64_t failed_ms; /* wall clock */
     bool backoff_told; /* the event was written */
     struct backoff backoff;
+    unsigned stalls;   /* pulls in a row that made no progress */
+    bool needs_repair; /* the runtime lists it, but could not use it */
+    struct backoff repair_backoff;
     char *reason, *message; /* why it cannot be had; NULL: not known, or it can */
 };
 
@@ -180,6 +183,9 @@ bool pod_volume_image(struct pod *p, const struct kube_object *o, const cJSON *v
 bool pod_mount_image(struct pod *p, const struct kube_object *o, const cJSON *volume,
                      struct error **err); /* image.c */
 void image_state_clear(struct image_state *s);
+/* The same after a failed attempt to use the image. If the error blames the image, the next attempt
+ * repairs it and pulls it again. With the lock held. */
+void image_state_fail(struct image_state *s, const struct error *failure);
 void pod_arm_probes(struct pod *p, const struct kube_object *o); /* pod/prober.c */
 /* Runs a lifecycle handler; false with what went wrong. */
 bool pod_run_hook(struct pod *p, const cJSON *pod, const cJSON *container, const char *container_id,

@@ -445,6 +445,9 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cleanup_free char *id = NULL;
     if (!log_directory_create(container_logs, &failure) ||
         !cri_create_container(&k->cri, sandbox->id, config, sandbox_config, &id, &failure)) {
+        pthread_mutex_lock(&p->lock);
+        image_state_fail(&s->image, failure);
+        pthread_mutex_unlock(&p->lock);
         create_fails(p, o, s, "CreateContainerError", failure);
         return false;
     }

@@ -13,7 +13,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *repository = credential_repository(&a, text);
     credential_matches(text, "registry.example:5000/team/app");
     credential_matches("*.example:5000/team", repository);
-    credentials_from_docker_config(&c, &a, text, strlen(text), "registry.example:5000/team/app");
+    credentials_from_docker_config(&c, &a, text, strlen(text), "registry.example:5000/team/app", NULL);
     struct error *err = NULL;
     struct credential_providers *p =
         credential_providers_parse(text, strlen(text), "/nowhere", &err);

@@ -22,6 +22,8 @@ START_TEST(test_repository)
         {"reg.io/team/app:1", "reg.io/team/app"},
         {"reg:5000/app", "reg:5000/app"},
         {"reg:5000/app:2", "reg:5000/app"},
+        {"docker.io/nginx:1", "docker.io/library/nginx"},
+        {"index.docker.io/team/app", "docker.io/team/app"},
         {"", "docker.io/library/"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -49,6 +51,9 @@ START_TEST(test_matches)
         {"r?g.io:5000", "reg.io:5000/app", true},
         {"https://index.docker.io/v1/", "docker.io/library/nginx", true},
         {"docker.io/team", "docker.io/other/app", false},
+        {"https://reg.io/v2/team/", "reg.io/team/app", true},
+        {"https://reg.io/v2/team", "reg.io/other/app", false},
+        {"https://Reg.io:443", "reg.io/app", true},
         {"", "reg.io/app", false},
         {"reg.io.evil.com", "reg.io/app", false},
     };
@@ -65,7 +70,7 @@ START_TEST(test_docker_config)
                                "\"other.io\":{\"username\":\"x\",\"password\":\"y\"},\"*.io\":7}}";
     cleanup_arena struct arena a = {0};
     struct credentials c = {0};
-    credentials_from_docker_config(&c, &a, text, strlen(text), "reg.io/team/app");
+    ck_assert(!credentials_from_docker_config(&c, &a, text, strlen(text), "reg.io/team/app", NULL)); /* the 7 */
     ck_assert_uint_eq(c.count, 2);
     ck_assert_str_eq(c.items[0]->username, "narrow"); /* the longer key first */
     ck_assert_str_eq(c.items[0]->password, "p:q");
@@ -74,8 +79,41 @@ START_TEST(test_docker_config)
                                       "{\"auths\":{\"reg.io\":{\"auth\":\"!!\"}}}", "{"};
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
         struct credentials none = {0};
-        credentials_from_docker_config(&none, &a, bad[i], strlen(bad[i]), "reg.io/app");
+        ck_assert(!credentials_from_docker_config(&none, &a, bad[i], strlen(bad[i]), "reg.io/app", NULL));
         ck_assert_uint_eq(none.count, 0);
+    }
+}
+END_TEST
+
+#define ENTRY(fields) "{\"auths\":{\"reg.io\":{" fields "}}}"
+/* A file, and USER|PASSWORD|TOKEN of its first credential or a part of its error. */
+static const char *const saved_configs[][2] = {
+    {ENTRY("\"auth\":\"dXNlcj\\r\\npwdw==\\n\""), "user|pw|"},
+    {ENTRY("\"auth\":\"dXNlcjpwdw\""), "user|pw|"},
+    {ENTRY("\"auth\":\"dXNlcjpwdwo=\""), "user|pw|"},
+    {"{\"Auths\":{\"reg.io\":{\"Username\":\"user\",\"PASSWORD\":\"pw\"}}}", "user|pw|"},
+    {"\xef\xbb\xbf" ENTRY("\"Auth\":\"dXNlcjpwdw==\""), "user|pw|"},
+    {"{\"https://reg.io/v1/\":{\"auth\":\"dXNlcjpwdw==\"}}", "user|pw|"},
+    {ENTRY("\"auth\":\"dXNlcjo=\",\"identitytoken\":\"t\""), "||t"},
+    {ENTRY("\"username\":\"\",\"password\":\"\",\"identityToken\":\"t\""), "||t"},
+    {ENTRY("\"username\":\"user\""), "user||"},
+    {ENTRY("\"auth\":\"dXNlcg==\""), "its entry for reg.io has an \"auth\" that is not USER:PASSWORD"},
+    {ENTRY("\"user\":\"user\",\"password\":\"pw\""), "has no \"auth\""},
+    {"{\"auths\":{\"reg.io\":{}},\"credsStore\":\"desktop\"}", "credential helper"},
+    {"\xff\xfe{", "not JSON in UTF-8"},
+};
+
+START_TEST(test_configs_as_people_save_them)
+{
+    cleanup_arena struct arena a = {0};
+    cleanup_error struct error *err = NULL;
+    struct credentials c = {0};
+    const char *text = saved_configs[_i][0], *wanted = saved_configs[_i][1];
+    if (credentials_from_docker_config(&c, &a, text, strlen(text), "reg.io/app", &err)) {
+        ck_assert_uint_eq(c.count, 1);
+        ck_assert_str_eq(arena_printf(&a, "%s|%s|%s", c.items[0]->username, c.items[0]->password, c.items[0]->identity_token), wanted);
+    } else {
+        ck_assert_msg(strstr(err->message, wanted), "%s", err->message);
     }
 }
 END_TEST
@@ -100,7 +138,9 @@ static size_t ask(struct credential_providers *p, const char *image)
 {
     cleanup_arena struct arena a = {0};
     struct credentials c = {0};
-    credentials_from_providers(&c, &a, p, image, NULL);
+    cleanup_buf struct buf notes = {0};
+    credentials_from_providers(&c, &a, p, image, NULL, &notes);
+    ck_assert(!c.count && strstr(image, "reg.io") ? strstr(buf_str(&notes), "provider keys failed") != NULL : !notes.len);
     if (c.count)
         ck_assert_str_eq(c.items[0]->username, "u");
     return c.count;
@@ -175,6 +215,33 @@ START_TEST(test_provider_config)
 }
 END_TEST
 
+static void write_provider(const char *file, const char *name)
+{
+    cleanup_free char *text = mem_printf(HEAD "providers: [{name: %s, matchImages: [reg.io], defaultCacheDuration: 1m, "
+                                              "apiVersion: credentialprovider.kubelet.k8s.io/v1}]", name);
+    ck_assert(buf_write_file_atomic(file, text, strlen(text), 0644, NULL));
+}
+
+START_TEST(test_directory_of_providers)
+{
+    strcpy(dir, "/tmp/test-credential-XXXXXX");
+    ck_assert(mkdtemp(dir) && chdir(dir) == 0);
+    credential_providers_free(with_program(ANSWER("Image")));
+    cleanup_error struct error *empty = NULL, *twice = NULL;
+    ck_assert(!credential_providers_load(dir, dir, &empty) && strstr(empty->message, "has no file named"));
+    ck_assert(symlink("keys", "more") == 0 && mkdir("old.yaml", 0755) == 0);
+    write_provider("a.yaml", "keys");
+    write_provider("b.yml", "more");
+    write_provider("a.yaml.bak", "keys");
+    struct credential_providers *p = credential_providers_load(dir, dir, NULL);
+    ck_assert_uint_eq(ask(p, "reg.io/app"), 2);
+    credential_providers_free(p);
+    write_provider("c.json", "keys");
+    ck_assert(!credential_providers_load(dir, dir, &twice) && strstr(twice->message, "c.json: providers.name: Duplicate"));
+    ck_assert(remove_tree(dir, NULL));
+}
+END_TEST
+
 START_TEST(test_interrupted_pull)
 {
     static struct pull_records *volatile before, *volatile after; /* they last as long as a kubelet */
@@ -196,6 +263,10 @@ START_TEST(test_interrupted_pull)
     ck_assert(!pull_records_allow(after, "a.io/app:1", "id", &other));
     pull_records_remove(after, "id");
     ck_assert(pull_records_allow(after, "a.io/app:1", "id", NULL));
+    pull_records_set_interrupted(after, "a.io/app:1", true);
+    ck_assert(!pull_records_allow(after, "a.io/app:1", "id", NULL));
+    pull_records_set_interrupted(after, "a.io/app:1", false);
+    ck_assert(pull_records_allow(after, "a.io/app:1", "id", NULL));
     ck_assert(remove_tree(dir, NULL));
 }
 END_TEST
@@ -208,9 +279,10 @@ static bool list_app(void *userdata, const char *method, const ProtobufCMessage 
     Runtime__V1__ListImagesResponse list = RUNTIME__V1__LIST_IMAGES_RESPONSE__INIT;
     Runtime__V1__Image image = RUNTIME__V1__IMAGE__INIT;
     image.id = "id";
-    image.repo_digests = (char *[]){"a.io/app@sha256:00"};
+    image.repo_digests = (char *[]){"a.io/app@sha256:00", "docker.io/library/app@sha256:00"};
     list.images = (Runtime__V1__Image *[]){&image};
-    list.n_images = image.n_repo_digests = 1;
+    list.n_images = 1;
+    image.n_repo_digests = 2;
     *answer = fake_answer(&list, type);
     return true;
 }
@@ -240,6 +312,26 @@ START_TEST(test_every_name_of_a_private_image_needs_its_secret)
 }
 END_TEST
 
+/* The last is a file that was cut short. */
+static const char *const hub_records[] = {"{\"images\":{\"id\":{\"docker.io/app\":[\"owner\"]}}}",
+                                          "{\"images\":{\"id\":{\"index.docker.io/library/app:1\":[\"owner\"]}}}", "{\"images\":{\"id"};
+
+START_TEST(test_no_spelling_opens_an_image_of_docker_hub)
+{
+    static const char *const names[] = {"app:1", "library/app:1", "docker.io/app:1", "index.docker.io/app@sha256:00", "sha256:00"};
+    static struct pull_records *volatile records;
+    static const struct pull_policy policy;
+    strcpy(dir, "/tmp/pull-records-XXXXXX");
+    ck_assert(mkdtemp(dir) && chdir(dir) == 0);
+    ck_assert(buf_write_file_atomic("pulled-images.json", hub_records[_i], strlen(hub_records[_i]), 0600, NULL));
+    records = pull_records_load(dir, &policy, &(struct cri){.call = list_app});
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        ck_assert_msg(!pull_records_allow(records, names[i], "id", NULL), "every pod gets %s", names[i]);
+    ck_assert(pull_records_allow(records, "app:1", "id", &(struct pull_secret){"owner", NULL}) == (_i < 2));
+    ck_assert(remove_tree(dir, NULL));
+}
+END_TEST
+
 int main(void)
 {
     signal(SIGPIPE, SIG_IGN); /* as every component does */
@@ -248,10 +340,13 @@ int main(void)
     tcase_add_test(t, test_repository);
     tcase_add_test(t, test_matches);
     tcase_add_test(t, test_docker_config);
+    tcase_add_loop_test(t, test_configs_as_people_save_them, 0, ARRAY_LEN(saved_configs));
     tcase_add_test(t, test_provider);
+    tcase_add_test(t, test_directory_of_providers);
     tcase_add_test(t, test_provider_config);
     tcase_add_test(t, test_interrupted_pull);
     tcase_add_loop_test(t, test_every_name_of_a_private_image_needs_its_secret, 0, 2);
+    tcase_add_loop_test(t, test_no_spelling_opens_an_image_of_docker_hub, 0, ARRAY_LEN(hub_records));
     suite_add_tcase(s, t);
     return suite_run(s);
 }
