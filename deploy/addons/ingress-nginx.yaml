@@ -1,5 +1,5 @@
 # The ingress controller with its nginx, behind a Service.
-# skiff/cluster/addons.c adds the replica count and may make the Service a LoadBalancer.
+# skiff/cluster/addons.c adds the replica count and sets the Service's type.
 apiVersion: v1
 kind: Namespace
 metadata:

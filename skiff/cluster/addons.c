@@ -58,8 +58,8 @@ static void adapt_dns(const struct machine *machine, cJSON *object)
 
 static void adapt_ingress(const struct machine *machine, cJSON *object)
 {
-    if (is_kind(object, "Service") && machine_balances_on_nodes(machine))
-        json_set_str(object, "spec.type", "LoadBalancer");
+    if (is_kind(object, "Service"))
+        json_set_str(object, "spec.type", settings_text(machine->settings, "ingress.serviceType"));
 }
 
 static cJSON *add_variable(cJSON *container, const char *name)

@@ -35,6 +35,16 @@ static void mention_former_images(const cJSON *former, const struct machine *mac
         console_say("containerd no longer uses %s, which still has a copy of the images.", root);
 }
 
+static void mention_ingress_address(const struct machine *before, const struct machine *machine)
+{
+    if (machine_is_control_plane(machine) && settings_bool(machine->settings, "addons.ingress") &&
+        machine_balances_on_nodes(before) && !machine_balances_on_nodes(machine))
+        console_say("Ingresses move from the nodes' addresses to the one that %s gives them; see "
+                    "`kubectl -n ingress-nginx get service ingress-nginx-controller`.",
+                    settings_bool(machine->settings, "addons.loadBalancer") ? "the pool"
+                                                                            : "your load balancer");
+}
+
 void aftermath_run(const cJSON *former, const struct machine *machine)
 {
     const struct machine before = {.settings = (cJSON *)former, .state = machine->state};
@@ -54,4 +64,6 @@ void aftermath_run(const cJSON *former, const struct machine *machine)
             "`kubectl delete node %s`.",
             machine_name(machine));
     mention_former_images(former, machine);
+    if (former)
+        mention_ingress_address(&before, machine);
 }

@@ -94,6 +94,16 @@ static const char *check_service_ranges(const char *text)
     return check_ranges_of_size(text, 4);
 }
 
+static const char *check_pools(const char *text)
+{
+    return check_ranges_of_size(text, 0);
+}
+
+static const char *check_service_type(const char *text)
+{
+    return one_of(text, "LoadBalancer,NodePort") ? NULL : "must be LoadBalancer or NodePort";
+}
+
 const char *settings_check_endpoint(const char *text)
 {
     int port = 0;
@@ -188,7 +198,7 @@ const struct setting settings_table[] = {
     {"networking.dnsDomain", TEXT, CLUSTER, &stops_pods, "cluster.local", name_dns_subdomain, NULL},
     {"networking.backend", TEXT, CLUSTER, &own_network, "auto", check_backend,
      "auto, direct, vxlan or wireguard; none for a CNI of your own"},
-    {"networking.loadBalancerSubnet", TEXT, CLUSTER, &freely, "", check_ranges,
+    {"networking.loadBalancerSubnet", TEXT, CLUSTER, &freely, "", check_pools,
      "addresses for LoadBalancer Services; the nodes' own if empty"},
     {"addons.dns", BOOLEAN, CLUSTER, &freely, "true", NULL, NULL},
     {"addons.ingress", BOOLEAN, CLUSTER, &freely, "true", NULL,
@@ -201,6 +211,8 @@ const struct setting settings_table[] = {
      "the metrics API that `kubectl top` reads"},
     {"addons.flow", BOOLEAN, CLUSTER, &freely, "false", NULL,
      "record what each component does, for `kubectl flow`"},
+    {"ingress.serviceType", TEXT, CLUSTER, &freely, "LoadBalancer", check_service_type,
+     "of the ingress controller's Service; NodePort gives up ports 80 and 443"},
     {"tracing.endpoint", TEXT, CLUSTER, &freely, "", settings_check_url,
      "an OpenTelemetry collector for the components' steps, such as http://collector:4318"},
     {"apiServer.certSANs", LIST, CLUSTER, &freely, "[]", check_certificate_name,

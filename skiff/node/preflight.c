@@ -100,7 +100,8 @@ static void check_ports(struct findings *findings)
     check_port(findings, "tcp", KUBELET_PORT, "The kubelet", "");
     check_port(findings, "tcp", 10248, "The kubelet", "");
     check_port(findings, "udp", VXLAN_PORT, "VXLAN", "");
-    if (settings_bool(machine->settings, "addons.ingress") && machine_balances_on_nodes(machine)) {
+    if (settings_bool(machine->settings, "addons.ingress") && machine_balances_on_nodes(machine) &&
+        strcmp(settings_text(machine->settings, "ingress.serviceType"), "NodePort") != 0) {
         const char *without = json_str(machine->state, "server")
                                   ? ", or it will no longer be reached at this node's address"
                                   : ", or add --disable ingress";

@@ -68,13 +68,32 @@ static bool check_backend(const struct machine *machine, const char *value, stru
            REFUSE(err, "the kernel module %s is missing", value);
 }
 
+static bool check_pool(const struct machine *machine, const char *range, struct error **err)
+{
+    enum { HOST_BITS_MAX = 16 }; /* as in the controller-manager */
+    struct address start, own;
+    uint8_t prefix = 0;
+    if (!address_parse_cidr(range, &start, &prefix))
+        return true; /* the table refuses it */
+    int shortest = 8 * (int)address_size(&start) - HOST_BITS_MAX;
+    if (prefix < shortest)
+        return REFUSE(err, "%s is too large; use at most a /%d", range, shortest);
+    return !address_parse(json_str_or(machine->state, "address", ""), &own) ||
+           !address_within(&own, &start, prefix) ||
+           REFUSE(err, "%s contains this machine's address; choose addresses that are unused",
+                  range);
+}
+
 static bool check_balancer_ranges(const struct machine *machine, const char *value,
                                   struct error **err)
 {
     cleanup_json cJSON *ranges = json_split_commas(value);
+    const cJSON *range, *other;
+    cJSON_ArrayForEach (range, ranges)
+        if (!check_pool(machine, range->valuestring, err))
+            return false;
     for (size_t i = 0; i < ARRAY_LEN(machine_fixed_ranges); i++) {
         cleanup_json cJSON *others = settings_split(machine->settings, machine_fixed_ranges[i]);
-        const cJSON *range, *other;
         cJSON_ArrayForEach (range, ranges)
             cJSON_ArrayForEach (other, others)
                 if (network_ranges_overlap(range->valuestring, other->valuestring))

@@ -91,6 +91,8 @@ END_TEST
 static const char *const mistaken[][2] = {
     {"timeout: 0", "timeout: "},
     {"networking: {loadBalancerSubnet: 10.96.1.0/24}", "overlaps networking.serviceSubnet"},
+    {"networking: {loadBalancerSubnet: 192.0.2.0/28}", "contains this machine's address"},
+    {"networking: {loadBalancerSubnet: 'fd00:1::/64'}", "use at most a /112"},
     {"containerd: {root: /var/lib}", "containerd.root: "},
     {"containerd: {shim: io.containerd.none.v9}", "containerd-shim-none-v9 is not installed"},
     {"scheduler: {extraArgs: {bind-address: 192.0.2.99}}", "scheduler.extraArgs: bind-address: "},
