@@ -11,6 +11,7 @@
 #include "skiff/machine/identity.h"
 #include "skiff/node/components.h"
 #include "skiff/node/flag_checks.h"
+#include "skiff/node/harmful_options.h"
 #include "skiff/node/services.h"
 #include "skiff/node/setting_checks.h"
 #include "skiff/node/validation.h"
@@ -155,7 +156,11 @@ static bool check(const struct machine *wanted, bool keeps_store, struct error *
                                     .state = wanted->state};
     if (!flag_checks_refuse_unsupported(wanted, err) || !machine_check_unchanged(wanted, err))
         return false;
-    if (!applied.settings || !json_bool(wanted->state, "complete", false))
+    bool is_new = !applied.settings || !json_bool(wanted->state, "complete", false);
+    /* A backup must restore with whatever settings it has. */
+    if (keeps_store && !harmful_options_check(is_new ? NULL : &applied, wanted, err))
+        return false;
+    if (is_new)
         return true;
     /* Without rollback, services may run from the new settings already, and the store be down. */
     bool may_read_store = keeps_store && settings_bool(applied.settings, "upgrade.rollback");
