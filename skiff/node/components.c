@@ -171,6 +171,13 @@ static void add_extra_flags(const struct component *component, const struct mach
             json_map_set_str(own, name, both);
             continue;
         }
+        /* The first mention of a controller decides, so the user can still turn these off. */
+        if (same_text(name, "controllers") && cJSON_IsString(value) && *value->valuestring &&
+            !strstr(value->valuestring, WORKER_CONTROLLERS)) {
+            cleanup_free char *all = mem_printf("%s," WORKER_CONTROLLERS, value->valuestring);
+            json_map_set_str(own, name, all);
+            continue;
+        }
         drop_own_flag(own, name);
         add_flag(words, name, value);
     }

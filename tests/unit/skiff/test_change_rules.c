@@ -2,6 +2,7 @@
 #include <string.h>
 #include "common/base/mem.h"
 #include "skiff/node/components.h"
+#include "skiff/node/harmful_options.h"
 #include "skiff/node/setting_checks.h"
 #include "skiff/upgrade/transition.h"
 #include "tests/unit/suite.h"
@@ -141,6 +142,44 @@ START_TEST(flags_for_test_suites_are_refused_even_on_a_new_machine)
 }
 END_TEST
 
+#define KUBELET(flags) "nodeRegistration: {kubeletExtraArgs: {" flags "}}"
+/* The settings, and the refusal or NULL. */
+static const char *const harmful[][2] = {
+    {"controllerManager: {extraArgs: {controllers: -ttl}}", "as in \"*,-ttl\""},
+    {"controllerManager: {extraArgs: {controllers: 'bootstrapsigner,-ttl'}}", "with a star"},
+    {"controllerManager: {extraArgs: {controllers: '-ttl,*'}}", NULL},
+    {KUBELET("resolv-conf: /etc/missing.conf"), "resolv-conf: there is no such file"},
+    {KUBELET("resolv_conf: /etc"), "resolv-conf: there is no such file"},
+    {KUBELET("resolv-conf: ''"), NULL},
+    {KUBELET("container-log-max-size: 10m"), "as in 10Mi"},
+    {KUBELET("container-log-max-size: 10"), "as in 10Mi"},
+    {KUBELET("container-log-max-size: 100k"), NULL},
+    {KUBELET("system-reserved: 'cpu=500m,memory=500m'"), "thousandth of a byte"},
+    {KUBELET("system-reserved: 'cpu=500m,memory=500Mi'"), NULL},
+    {KUBELET("eviction-hard: memory.available<100m"), "thousandth of a byte"},
+};
+
+START_TEST(a_harmful_value_is_refused_unless_the_machine_runs_with_it)
+{
+    cleanup_machine struct machine machine = control_plane_with(harmful[_i][0]);
+    cleanup_error struct error *err = NULL;
+    ck_assert_msg(transition_check(&machine, &err) == !harmful[_i][1], "%s", harmful[_i][0]);
+    ck_assert_msg(!err || strstr(err->message, harmful[_i][1]), "%s", error_message(err));
+    ck_assert(harmful_options_check(&machine, &machine, NULL));
+}
+END_TEST
+
+START_TEST(a_list_of_controllers_keeps_those_that_workers_need)
+{
+    cleanup_machine struct machine machine =
+        control_plane_with("controllerManager: {extraArgs: {controllers: '*,-ttl'}}");
+    cleanup_free char *list =
+        component_flag(component_named("controller-manager"), &machine, "controllers");
+    ck_assert_str_eq(list,
+                     "*,-ttl,node-certificate-approver-controller,node-renewal-token-controller");
+}
+END_TEST
+
 START_TEST(tokens_of_an_earlier_domain_stay_valid)
 {
     cleanup_machine struct machine machine = control_plane_with("networking: {dnsDomain: new}");
@@ -166,6 +205,9 @@ int main(void)
                         ARRAY_LEN(mistaken));
     tcase_add_loop_test(all, flags_for_test_suites_are_refused_even_on_a_new_machine, 0,
                         ARRAY_LEN(unsupported));
+    tcase_add_loop_test(all, a_harmful_value_is_refused_unless_the_machine_runs_with_it, 0,
+                        ARRAY_LEN(harmful));
+    tcase_add_test(all, a_list_of_controllers_keeps_those_that_workers_need);
     tcase_add_test(all, tokens_of_an_earlier_domain_stay_valid);
     suite_add_tcase(suite, all);
     return suite_run(suite);
