@@ -3,11 +3,14 @@
 #include "common/base/address.h"
 #include "common/base/mem.h"
 #include "common/tls/x509.h"
+#include "skiff/base/console.h"
 #include "skiff/base/network.h"
+#include "skiff/base/patience.h"
 #include "skiff/cluster/api.h"
+#include "skiff/cluster/served_ca.h"
 #include "skiff/pki/kubeconfig.h"
 
-enum { CONNECT_TIMEOUT_MS = 8000 };
+enum { CONNECT_TIMEOUT_MS = 8000, RETRY_FOR_MS = 4000 };
 
 char *discovery_pinned_ca(const cJSON *cluster_info, const char *pin)
 {
@@ -15,17 +18,22 @@ char *discovery_pinned_ca(const cJSON *cluster_info, const char *pin)
     return bundle ? x509_find_pinned(bundle, pin) : NULL;
 }
 
+/* A load balancer may be changing its backend. */
+static bool server_has_answered(void *argument, struct error **err)
+{
+    struct discovery *result = argument;
+    result->ca = served_ca_fetch(result->server, err);
+    return result->ca != NULL;
+}
+
 static bool fetch_ca(struct discovery *result, const char *pin, struct error **err)
 {
-    struct kube_client_config config = {.server = mem_strdup(result->server), .insecure = true};
-    cleanup_api struct kube_client *anonymous = api_connect_with(&config, err);
-    cleanup_json cJSON *info =
-        anonymous ? api_request_retrying(anonymous, "GET", NULL, err, CLUSTER_INFO_PATH) : NULL;
-    if (!info) {
+    if (!wait_until(patience_ms(RETRY_FOR_MS), server_has_answered, result, err)) {
         error_wrap(err, "%s does not answer as a Skiff control plane does", result->server);
         return false;
     }
-    result->ca = discovery_pinned_ca(info, pin);
+    cleanup_free char *bundle = result->ca;
+    result->ca = x509_find_pinned(bundle, pin);
     if (!result->ca)
         error_setf(err,
                    "the CA of %s does not match the token: the token belongs to another cluster, "

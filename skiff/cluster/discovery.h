@@ -12,7 +12,7 @@ struct discovery {
     cJSON *settings;            /* those of the cluster */
     struct kube_client *client; /* authenticates with the token */
 };
-/* Reads cluster-info without credentials, and sends the token only after the server has proved
+/* Reads the CA without credentials, and sends the token only after the server has proved
  * that it has a certificate of the pinned CA. Clear the result in any case. */
 bool discovery_run(const char *endpoint, const struct token *token, struct discovery *result,
                    struct error **err);

@@ -9,6 +9,7 @@
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/cluster/discovery.h"
+#include "skiff/cluster/served_ca.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/pki/kubeconfig.h"
 #include "skiff/machine/supplied_files.h"
@@ -65,24 +66,25 @@ static char *request_certificate(const struct machine *machine, struct kube_clie
     return NULL;
 }
 
-/* From a server that was not verified, only a certificate that the CA itself signed is taken. */
-static bool follow_ca(struct kube_client *client, bool unverified, struct error **err)
+static bool follow_ca(struct kube_client *client, struct error **err)
 {
     cleanup_free char *own = file_text(CA_FILE);
     cleanup_free char *pin = x509_pin(own);
     cleanup_json cJSON *info = api_get(client, NULL, CLUSTER_INFO_PATH);
     cleanup_free char *published = pin ? discovery_pinned_ca(info, pin) : NULL;
     return x509_expiry(published) <= x509_expiry(own) ||
-           (unverified && !x509_is_signed_by(published, own)) ||
            supplied_replace(CA_FILE, published, 0644, err);
 }
 
+/* The server cannot be verified, so only a certificate that the CA itself signed is taken. */
 void worker_credentials_replace_expired_ca(const char *server)
 {
-    struct kube_client_config config = {.server = mem_strdup(server), .insecure = true};
-    cleanup_api struct kube_client *anonymous = api_connect_with(&config, NULL);
-    if (anonymous)
-        follow_ca(anonymous, true, NULL);
+    cleanup_free char *own = file_text(CA_FILE);
+    cleanup_free char *pin = x509_pin(own);
+    cleanup_free char *bundle = pin ? served_ca_fetch(server, NULL) : NULL;
+    cleanup_free char *served = bundle ? x509_find_pinned(bundle, pin) : NULL;
+    if (x509_expiry(served) > x509_expiry(own) && x509_is_signed_by(served, own))
+        supplied_replace(CA_FILE, served, 0644, NULL);
 }
 
 static bool write_proxy_kubeconfig(const struct machine *machine, struct error **err)
@@ -103,7 +105,7 @@ bool worker_credentials_ensure(const struct machine *machine, bool renew, int64_
         x509_belongs_to_key(certificate, key))
         return write_proxy_kubeconfig(machine, err);
     cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
-    if (!client || !follow_ca(client, false, err))
+    if (!client || !follow_ca(client, err))
         return false;
     cleanup_free char *renewed =
         request_certificate(machine, client, "kubernetes.io/kube-apiserver-client",

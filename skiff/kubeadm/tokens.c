@@ -6,9 +6,8 @@
 #include "common/tls/x509.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
-#include "skiff/cluster/discovery.h"
+#include "skiff/cluster/served_ca.h"
 #include "skiff/cluster/token.h"
-#include "skiff/pki/kubeconfig.h"
 
 enum { DISCOVERY_TIMEOUT_MS = 5 * 60 * 1000 }; /* kubeadm's */
 
@@ -49,13 +48,10 @@ struct pin_search {
 static bool fetch_pin(void *argument, struct error **err)
 {
     struct pin_search *search = argument;
-    struct kube_client_config config = {.server = mem_printf("https://%s", search->endpoint),
-                                        .insecure = true};
-    cleanup_api struct kube_client *anonymous = api_connect_with(&config, err);
-    cleanup_json cJSON *info = anonymous ? api_get(anonymous, err, CLUSTER_INFO_PATH) : NULL;
-    if (!info)
+    cleanup_free char *server = mem_printf("https://%s", search->endpoint);
+    cleanup_free char *ca = served_ca_fetch(server, err);
+    if (!ca)
         return false;
-    cleanup_free char *ca = kubeconfig_ca(json_str_or(info, "data.kubeconfig", ""));
     cleanup_free char *pin = x509_pin(ca);
     if (pin)
         snprintf(search->token->pin, sizeof search->token->pin, "%s", pin);

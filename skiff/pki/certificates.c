@@ -7,6 +7,7 @@
 #include <sys/param.h>
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/tls/pem.h"
 #include "common/tls/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
@@ -273,6 +274,24 @@ static bool is_users(const char *path, const char *certificate, const char *ca)
     return x509_expiry(certificate) && (supplied_has(path) || !x509_is_signed_by(certificate, ca));
 }
 
+/* Where cluster-info may be closed to them, joining machines and workers whose copy has expired
+ * take the CA's certificate from the TLS handshake (cluster/served_ca.h). */
+static bool write_leaf(const struct machine *machine, const struct leaf *leaf, const char *path,
+                       const char *certificate, const char *ca, struct error **err)
+{
+    const char *rest = certificate;
+    struct pem_block own, issuer;
+    if (leaf->names != API_NAMES || supplied_has(path) ||
+        !settings_find_arg(machine->settings, "apiServer.extraArgs",
+                           "anonymous-auth,authentication-config") ||
+        !pem_next_block(&rest, &own) || !ca || !pem_next_block(&ca, &issuer))
+        return file_write(path, certificate, 0644, err);
+    cleanup_free char *chain =
+        mem_printf("%.*s\n%.*s\n", (int)own.text.size, (const char *)own.text.data,
+                   (int)issuer.text.size, (const char *)issuer.text.data);
+    return file_write(path, chain, 0644, err);
+}
+
 static bool ensure_leaf(const struct machine *machine, const struct leaf *leaf, bool renew,
                         struct error **err)
 {
@@ -296,9 +315,9 @@ static bool ensure_leaf(const struct machine *machine, const struct leaf *leaf, 
             return false;
         free(certificate);
         certificate = sign(leaf->ca, &subject, key, expires, err);
-        if (!certificate || !file_write(path, certificate, 0644, err))
-            return false;
     }
+    if (!certificate || !write_leaf(machine, leaf, path, certificate, ca, err))
+        return false;
     struct kubeconfig config = {.server = LOCAL_API_URL, .user = common_name, .pair = leaf->file};
     /* `kind get kubeconfig --internal` gives the administrator's to other containers. */
     cleanup_free char *endpoint =
