@@ -12,6 +12,7 @@
 #include "skiff/cluster/store_diagnosis.h"
 #include "skiff/cluster/store_guard.h"
 #include "skiff/cluster/workspace.h"
+#include "skiff/commands/recover_runtime.h"
 #include "skiff/commands/replacement.h"
 #include "skiff/node/services.h"
 
@@ -121,7 +122,11 @@ static bool run(const struct invocation *invocation, struct error **err)
 {
     cleanup_close int lock = machine_lock(err);
     cleanup_machine struct machine machine = {0};
-    if (lock < 0 || !machine_load(&machine, err) || !require_control_plane(&machine, err))
+    if (lock < 0 || !machine_load(&machine, err))
+        return false;
+    if (invocation_has(invocation, "runtime"))
+        return recover_runtime(invocation, &machine, err);
+    if (!require_control_plane(&machine, err))
         return false;
     if (!store_is_etcd_lite(&machine)) {
         error_setf(err, "the store is etcd; recover it with etcd's own tools");
@@ -148,8 +153,16 @@ const struct command command_recover = {
     .description =
         "Makes this machine the only control plane, with every write in its log. It needs no\n"
         "backup, keeps the previous data, and is refused while the store has a quorum. A former\n"
-        "control plane that returns stops by itself. If it is interrupted, run it again.",
-    .examples = "sudo skiff recover",
-    .options = (const struct command_option[]){OPTION_YES, OPTION_TIMEOUT, OPTION_DRY_RUN, {0}},
+        "control plane that returns stops by itself. If it is interrupted, run it again.\n\n"
+        "With --runtime it repairs containerd instead, on any node: the pods are restarted, the\n"
+        "images are imported into new databases, and the volumes stay.",
+    .examples = "sudo skiff recover\n"
+                "sudo skiff recover --runtime",
+    .options = (const struct command_option[]){{"runtime", NULL,
+                                                "Replace containerd's damaged databases", NULL},
+                                               OPTION_YES,
+                                               OPTION_TIMEOUT,
+                                               OPTION_DRY_RUN,
+                                               {0}},
     .run = run,
 };

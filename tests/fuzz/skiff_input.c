@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/json/yaml.h"
 #include "common/tls/x509.h"
+#include "skiff/base/bolt.h"
 #include "skiff/base/network.h"
 #include "skiff/base/toml_tree.h"
 #include "skiff/cluster/manifests.h"
@@ -21,6 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_free char *text = mem_strndup((const char *)data, size);
     struct token token;
     int port = 0;
+    bolt_find_damage(data, size);
     token_parse(text, &token, NULL);
     free(network_split_port(text, &port));
     free(kubeconfig_ca(text));
