@@ -21,6 +21,7 @@
 #include "skiff/cluster/manifests.h"
 #include "skiff/cluster/runtime_classes.h"
 #include "skiff/node/layers.h"
+#include "skiff/node/salvage.h"
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
 
@@ -138,6 +139,8 @@ static void run_pass(struct buf *problems)
     if (is_active && machine_runs_pods(&machine))
         layers_record(&machine, &err);
     agent_note_problem(problems, "sync the images' layers", &err);
+    if (is_active && machine_runs_pods(&machine))
+        salvage_record_images(&machine);
     if (is_active && machine_is_control_plane(&machine))
         maintain_objects(&machine, problems);
     else

@@ -16,6 +16,7 @@
 #include "skiff/node/image_archive.h"
 #include "skiff/node/image_repair.h"
 #include "skiff/node/images.h"
+#include "skiff/node/salvage.h"
 
 /* An archive may be read twice, which a pipe does not allow. Returns an unnamed copy, or -1. */
 static int spool(const struct machine *machine, int input, struct error **err)
@@ -70,6 +71,7 @@ static bool import(const struct machine *machine, const char *source, const char
         error_wrap(err, "%s", same_text(source, "-") ? "standard input" : source);
         return false;
     }
+    salvage_record_images(machine);
     const cJSON *image;
     cJSON_ArrayForEach (image, names) {
         printf("%s is on %s.\n", image->valuestring, machine_name(machine));
