@@ -86,6 +86,9 @@ const struct problem problem_table[PROBLEM_COUNT] = {
         "the store's members hold different data (alarm CORRUPT); one that differs from a majority "
         "repairs itself. If this lasts, run `skiff restore {1}`", .is_cause = true},
 
+    [PROBLEM_RUNTIME_DATABASE_DAMAGED] = {"runtime-database-damaged", "containerd", .text =
+        "{1}; check the disk, and run `skiff recover --runtime`, which restarts this machine's pods "
+        "and keeps their volumes", .is_cause = true},
     [PROBLEM_SERVICE_STOPPED] = {"service-stopped", "services", .text =
         "{1} is not running; see `{2}`, and start it with `skiff upgrade --restart-only`",
         .is_cause = true},
@@ -163,6 +166,31 @@ const struct problem problem_table[PROBLEM_COUNT] = {
         "small packets from a pod reach the node {1}, but full-sized ones are lost; lower the MTU "
         "of both machines' interfaces to what the network between them carries, and reboot them"},
     [PROBLEM_FIREWALL_RULES] = {"firewall-rules", "firewall", .text = "{1}"},
+
+    [PROBLEM_SETTING_HARMFUL] = {"setting-harmful", "settings", .text =
+        "{1}; correct that and run `skiff upgrade`"},
+    [PROBLEM_CONTROLLERS_INACTIVE] = {"controllers-inactive", "controllers", .text =
+        "the controllers do not act on a test Deployment ({1}); check "
+        "controllerManager.extraArgs", .component = "controller-manager"},
+    [PROBLEM_SCHEDULER_INACTIVE] = {"scheduler-inactive", "scheduler", .text =
+        "the scheduler does not act on a test pod ({1}); check scheduler.extraArgs",
+        .component = "scheduler"},
+    [PROBLEM_POD_START_FAILED] = {"pod-start-failed", "pods", .text =
+        "a test pod does not start on this node ({1}); fix that, or if containerd has lost images "
+        "or snapshots, run `skiff recover --runtime`"},
+    [PROBLEM_LOGS_UNREADABLE] = {"logs-unreadable", "logs", .text =
+        "the logs of this node's pods cannot be read ({1}); correct the kubelet's address, port or "
+        "certificates in extraArgs, and run `skiff upgrade`"},
+    [PROBLEM_OUTSIDE_NAMES_UNRESOLVED] = {"outside-names-unresolved", "outside names", .text =
+        "this machine resolves outside names, but the cluster's DNS does not ({1}); pods must reach "
+        "port 53 of the servers in the kubelet's resolv-conf (/etc/resolv.conf by default), or of those "
+        "in the ConfigMap kube-system/coredns"},
+    [PROBLEM_INGRESS_UNREACHABLE] = {"ingress-unreachable", "ingress", .text =
+        "Ingresses do not answer on ports 80 and 443 ({1}); see `kubectl -n ingress-nginx describe "
+        "service ingress-nginx-controller`. If it was changed, `skiff upgrade` applies it again"},
+    [PROBLEM_JOIN_IMPOSSIBLE] = {"join-impossible", "joining", .text =
+        "no machine can join ({1}); correct apiServer.extraArgs if needed, and run `skiff upgrade`, "
+        "which also applies the roles for joining again"},
 
     [PROBLEM_BACKUP_OVERDUE] = {"backup-overdue", "backups", .text =
         "the newest in {1} is {2} old; run `skiff backup`, which says why if it fails"},

@@ -15,7 +15,9 @@
 #include "skiff/base/problems.h"
 #include "skiff/base/process.h"
 #include "skiff/cluster/api.h"
+#include "skiff/cluster/endpoints.h"
 #include "skiff/cluster/reachability.h"
+#include "skiff/node/component_option.h"
 #include "skiff/node/probe_pod.h"
 
 enum { HTTPS_PORT = 443 };
@@ -80,46 +82,41 @@ static bool look_up(int fd, const char *name, int type, struct error **err)
     return message.header.ancount != 0;
 }
 
+/* The first server that the kubelet gives to pods. */
+static char *dns_address(const struct machine *machine)
+{
+    cleanup_free char *given = component_option("kubelet", machine, "cluster-dns", NULL);
+    return given && *given ? mem_strndup(given, strcspn(given, ","))
+                           : machine_service_address(machine, DNS_SERVICE_OFFSET);
+}
+
 static bool dns_answers(void *argument, struct error **err)
 {
     const struct test *test = argument;
-    cleanup_free char *address = machine_service_address(test->machine, DNS_SERVICE_OFFSET);
-    cleanup_free char *name =
-        mem_printf("kubernetes.default.svc.%s",
-                   settings_text(test->machine->settings, "networking.dnsDomain"));
+    cleanup_free char *address = dns_address(test->machine);
+    cleanup_free char *service = machine_service_address(test->machine, API_SERVICE_OFFSET);
+    cleanup_free char *domain = component_option("kubelet", test->machine, "cluster-domain", NULL);
+    cleanup_free char *name = mem_printf(
+        "kubernetes.default.svc.%s",
+        domain && *domain ? domain
+                          : settings_text(test->machine->settings, "networking.dnsDomain"));
     cleanup_error struct error *failure = NULL;
     cleanup_close int fd =
         probe_pod_connect(test->pod, SOCK_DGRAM, address, NS_DEFAULTPORT, &failure);
-    if (fd < 0 || !look_up(fd, name, strchr(address, ':') ? ns_t_aaaa : ns_t_a, &failure))
+    if (fd < 0 || !look_up(fd, name, strchr(service, ':') ? ns_t_aaaa : ns_t_a, &failure))
         return problem_set(err, PROBLEM_POD_TO_DNS_BLOCKED, ARGV(error_message(failure)));
     note_reached(test, "DNS");
     return true;
 }
 
-static bool dns_has_ready_pod(struct kube_client *client)
-{
-    cleanup_json cJSON *slices =
-        api_get(client, NULL,
-                "/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices"
-                "?labelSelector=kubernetes.io%%2Fservice-name%%3Dkube-dns");
-    const cJSON *slice, *endpoint;
-    cJSON_ArrayForEach (slice, json_get(slices, "items"))
-        cJSON_ArrayForEach (endpoint, json_get(slice, "endpoints"))
-            if (json_bool(endpoint, "conditions.ready", true))
-                return true;
-    return false;
-}
-
 static bool check_dns(struct test *test, bool is_awaited, struct error **err)
 {
-    if (!settings_bool(test->machine->settings, "addons.dns") ||
-        (!is_awaited && !dns_has_ready_pod(test->client)))
+    if (!settings_bool(test->machine->settings, "addons.dns"))
         return true;
-    /* The probe is in no namespace, so a policy that admits every real pod may still refuse it. */
-    cleanup_json cJSON *policies =
-        api_get(test->client, NULL,
-                "/apis/networking.k8s.io/v1/namespaces/kube-system/networkpolicies?limit=1");
-    if (cJSON_GetArraySize(json_get(policies, "items")) == 0)
+    cleanup_json cJSON *ready = endpoints_ready(test->client, "kube-system", "kube-dns");
+    if (!is_awaited && !ready->child)
+        return true;
+    if (!endpoints_may_be_isolated(test->client, "kube-system"))
         return wait_until(test->patience_ms, dns_answers, test, err);
     dns_answers(test, NULL);
     return true;

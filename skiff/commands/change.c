@@ -21,6 +21,7 @@
 #include "skiff/cluster/store_guard.h"
 #include "skiff/commands/aftermath.h"
 #include "skiff/commands/restart.h"
+#include "skiff/effects/effects.h"
 #include "skiff/machine/address.h"
 #include "skiff/machine/programs.h"
 #include "skiff/machine/revision.h"
@@ -197,6 +198,17 @@ static bool wait_for_health(const struct machine *machine, unsigned parts, int64
     return ok;
 }
 
+static bool wait_for_effects(const struct machine *machine, struct error **err)
+{
+    unsigned effects = (unsigned)json_int(machine->state, "trial.effectsBefore", 0);
+    if (!effects)
+        return true;
+    console_begin_step("Check that what worked before still works");
+    bool ok = effects_wait(machine, effects, err);
+    console_end_step(ok);
+    return ok;
+}
+
 static bool tidy_up(const struct change *change, struct error **err)
 {
     const struct machine *machine = &change->machine;
@@ -234,11 +246,12 @@ bool change_commit(struct change *change, const cJSON *revision, struct error **
 
 /* Until the trial is removed, an interruption is followed by another rollback. */
 static bool record_trial(struct change *change, const cJSON *revision, unsigned health,
-                         struct error **err)
+                         unsigned effects, struct error **err)
 {
     struct machine *machine = &change->machine;
     json_set(machine->state, "trial", json_dup(revision));
     json_set_int(machine->state, "trial.healthBefore", health);
+    json_set_int(machine->state, "trial.effectsBefore", effects);
     json_set_str(machine->state, "trial.addressBefore", machine_address(machine));
     return rollback_service_start(machine, err) && machine_save_state(machine, err);
 }
@@ -248,7 +261,7 @@ static bool prepare_undo(struct change *change, struct error **err)
     struct machine *machine = &change->machine;
     if (!json_get(machine->state, "trial"))
         return record_trial(change, json_get(machine->state, "applied"),
-                            health_measure(machine, false), err) &&
+                            health_measure(machine, false), 0, err) &&
                reload(change, err);
     const char *address = json_str(machine->state, "trial.addressBefore");
     if (address && network_has_address(address))
@@ -408,7 +421,7 @@ static bool run_trial(struct change *change, const cJSON *revision, unsigned hea
         return false;
     int64_t steady_ms = steady_time_ms(machine, revision);
     if (start_revision(change, revision, err)) {
-        if (!wait_for_health(machine, health, steady_ms, err))
+        if (!wait_for_health(machine, health, steady_ms, err) || !wait_for_effects(machine, err))
             return false;
         aftermath_run(json_path(machine->state, "applied.settings"), machine);
         return change_commit(change, revision, err);
@@ -418,6 +431,17 @@ static bool run_trial(struct change *change, const cJSON *revision, unsigned hea
            change_commit(change, revision, NULL);
 }
 
+/* Those that the revision must keep. An interrupted trial may have broken some already. */
+static unsigned measure_effects(const struct machine *machine, const cJSON *revision,
+                                unsigned health)
+{
+    const struct machine next = {.settings = json_get(revision, "settings"),
+                                 .state = machine->state};
+    unsigned kept = effects_kept_by(machine, &next);
+    unsigned known = kept & (unsigned)json_int(machine->state, "trial.effectsBefore", 0);
+    return known | (health & HEALTH_API ? effects_measure(machine, kept & ~known) : 0);
+}
+
 bool change_try(struct change *change, const cJSON *revision, struct error **err)
 {
     struct machine *machine = &change->machine;
@@ -425,9 +449,10 @@ bool change_try(struct change *change, const cJSON *revision, struct error **err
     bool differs = !revision_equal(json_get(machine->state, "applied"), revision);
     if (differs && !write_backup(change, health & HEALTH_API, err))
         return false;
+    unsigned effects = measure_effects(machine, revision, health);
     health |= (unsigned)json_int(machine->state, "trial.healthBefore", 0);
     record_data_format(change, revision);
-    if (!record_trial(change, revision, health, err))
+    if (!record_trial(change, revision, health, effects, err))
         return false;
     cleanup_error struct error *failure = NULL;
     if (run_trial(change, revision, health, &failure)) {

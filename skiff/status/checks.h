@@ -7,6 +7,7 @@ void status_check_setup(struct report *report);
 void status_check_address(struct report *report);
 void status_check_certificates(struct report *report);
 void status_check_mounts(struct report *report);
+void status_check_runtime_database(struct report *report);
 void status_check_services(struct report *report);
 void status_check_changes(struct report *report);
 void status_check_runtime(struct report *report);
@@ -19,3 +20,8 @@ void status_check_agent(struct report *report);
 void status_check_store(struct report *report);
 /* The API, and through it the nodes, the add-ons, the volumes and the pod network. */
 void status_check_cluster(struct report *report);
+
+/* effect_checks.c */
+void status_check_settings(struct report *report);
+/* Follows status_check_cluster(). */
+void status_check_effects(struct report *report);

@@ -239,4 +239,5 @@ void status_check_cluster(struct report *report)
         check_volumes(report, client);
     }
     check_network(report);
+    report->cluster_works = !report->problem_count;
 }

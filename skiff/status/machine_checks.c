@@ -20,6 +20,7 @@
 #include "skiff/node/firewall.h"
 #include "skiff/node/handlers.h"
 #include "skiff/node/node_disks.h"
+#include "skiff/node/runtime_data.h"
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/status/checks.h"
@@ -93,6 +94,13 @@ void status_check_mounts(struct report *report)
     cleanup_error struct error *err = NULL;
     if (machine_runs_pods(report->machine) && !node_disks_check(report->machine, &err))
         report_error(report, err, PROBLEM_DISK_NOT_MOUNTED);
+}
+
+void status_check_runtime_database(struct report *report)
+{
+    cleanup_error struct error *err = NULL;
+    if (machine_runs_pods(report->machine) && !runtime_data_check(report->machine, &err))
+        report_error(report, err, PROBLEM_RUNTIME_DATABASE_DAMAGED);
 }
 
 void status_check_services(struct report *report)

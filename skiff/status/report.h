@@ -9,6 +9,7 @@ struct report {
     int problem_count;
     bool has_cause; /* a problem was reported that makes later checks fail */
     bool pod_path_failed;
+    bool cluster_works; /* no problem was found up to the pod network */
 };
 
 void report_ok(const char *topic, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -10,14 +10,14 @@
 #include "skiff/base/files.h"
 #include "skiff/base/patience.h"
 #include "skiff/cluster/api.h"
+#include "skiff/effects/effects.h"
 #include "skiff/node/cni_plugins.h"
 #include "skiff/node/services.h"
-#include "skiff/node/validation.h"
 #include "skiff/pki/kubeconfig.h"
 #include "skiff/upgrade/component_access.h"
 
 /* One exit may be a lost leader election. A program that is broken keeps exiting. */
-enum { PROBE_TIMEOUT_MS = 5000, EXITS_MAX = 3, PAUSE_MS = 250, POD_ATTEMPTS = 3 };
+enum { PROBE_TIMEOUT_MS = 5000, EXITS_MAX = 3, PAUSE_MS = 250 };
 
 static bool probe_api(const struct machine *machine, struct error **err)
 {
@@ -81,18 +81,6 @@ static bool probe(const struct machine *machine, unsigned parts, struct error **
            (!(parts & HEALTH_NODE) || probe_node(machine, err));
 }
 
-/* Another CNI plugin may refuse a pod that the API does not know. A failure is not waited out,
- * because each attempt may leave something behind in containerd. */
-static bool probe_pods(const struct machine *machine, struct error **err)
-{
-    if (!machine_runs_pods(machine) || !machine_has_pod_network(machine))
-        return true;
-    for (int attempt = 1; attempt < POD_ATTEMPTS; attempt++, time_sleep_ms(1000))
-        if (validation_try_pod(machine, NULL))
-            return true;
-    return validation_try_pod(machine, err);
-}
-
 unsigned health_measure(const struct machine *machine, bool tries_pod)
 {
     /* Without the API, the other parts do not come back from a restart. */
@@ -104,7 +92,7 @@ unsigned health_measure(const struct machine *machine, bool tries_pod)
             working |= part;
     if (machine_is_control_plane(machine) && component_access_check(machine, NULL))
         working |= HEALTH_ACCESS;
-    if (tries_pod && (working & HEALTH_NODE) && probe_pods(machine, NULL))
+    if (tries_pod && (working & HEALTH_NODE) && effects_try_sandbox(machine, NULL))
         working |= HEALTH_PODS;
     return working;
 }
@@ -173,7 +161,7 @@ bool health_wait(const struct machine *machine, unsigned parts, int64_t steady_m
     if (!wait_until(machine_timeout_ms(machine) + steady_ms, is_decided, &seen, err))
         return false;
     if (seen.exits < EXITS_MAX)
-        return !(parts & HEALTH_PODS) || probe_pods(machine, err);
+        return !(parts & HEALTH_PODS) || effects_try_sandbox(machine, err);
     cleanup_free char *log = services_log_hint(machine, seen.last_exited);
     error_setf(err, "%s does not keep running; see `%s`", seen.last_exited, log);
     return false;

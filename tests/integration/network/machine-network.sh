@@ -19,6 +19,7 @@ table ip router {
     set outside { type ipv4_addr . inet_service; flags dynamic; }
     chain watch {
         type filter hook prerouting priority 0
+        ip daddr 192.0.2.1 udp dport 53 accept comment "status asks the machine's own name server"
         ip daddr != { 192.0.2.10, 198.51.100.20 } fib daddr type != { broadcast, multicast } add @outside { ip daddr . th dport }
     }
     chain forward { type filter hook forward priority 0; }
