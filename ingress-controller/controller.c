@@ -155,6 +155,7 @@ static void translate(struct round *r)
         r->ingresses[r->count++] = ingress;
         credentials_add(r->c->credentials, ingress,
                         json_get(r->c->global.document, "global-allowed-response-headers"));
+        controller_check_backend_tls(r->c, ingress);
         ingress_warn_without_pages(ingress, *r->c->options.default_backend, &warnings);
         report_ingress(r->c, ingress, &warnings);
     }
@@ -237,27 +238,6 @@ static cJSON *certificates(struct round *r)
                         json_str_or(g, "host", ""), json_str_or(g, "secret", ""), NULL);
     }
     return document;
-}
-
-/* Whose clients show certificates: {HOST: {"authority": PEM, "depth": number}}, for the handshake.
- */
-static cJSON *clients_document(const cJSON *routes)
-{
-    cJSON *clients = cJSON_CreateObject();
-    const cJSON *server;
-    cJSON_ArrayForEach(server, json_get(routes, "servers"))
-    {
-        const cJSON *ingress = cJSON_GetArrayItem(json_get(routes, "ingresses"),
-                                                  (int)json_int(server, "client", 0) - 1);
-        const char *authority = json_str(ingress, "authority");
-        if (!authority)
-            continue;
-        cJSON *client = cJSON_CreateObject();
-        json_map_set_str(client, "authority", authority);
-        json_set_int(client, "depth", json_int(ingress, "auth-tls-verify-depth", 1));
-        cJSON_AddItemToObject(clients, server->string, client);
-    }
-    return clients;
 }
 
 static void add_key(void *keys, const char *key)
@@ -406,13 +386,12 @@ static bool sync_all(struct controller *c, struct error **err)
     cleanup_json cJSON *certificate_document = certificates(&r);
     choose_backends(&r);
     cleanup_json cJSON *routes = route_document(&r);
-    json_map_set(certificate_document, "clients", clients_document(routes));
-    if (!round_configure_relay(&r, err))
+    cJSON *gateway = r.gateway.document ? r.gateway.document : no_gateway;
+    if (!round_configure_relay(&r, routes, gateway, err))
         return false;
     if (!post_if_changed(&r, DOCUMENT_CERTIFICATES, certificate_document, err) ||
         !post_backends(&r, err) ||
-        !post_if_changed(&r, DOCUMENT_GATEWAY, r.gateway.document ? r.gateway.document : no_gateway,
-                         err) ||
+        !post_if_changed(&r, DOCUMENT_GATEWAY, gateway, err) ||
         !post_if_changed(&r, DOCUMENT_ROUTES, routes, err))
         return false;
     steps_report(&r);

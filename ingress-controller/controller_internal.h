@@ -78,7 +78,15 @@ void round_translate_gateways(struct round *r);
 void round_write_gateways(struct round *r);
 /* What the relay listens on, and whose TLS it passes to applications. Adds the sockets for TLS
  * backends to nginx's gateway document, as "secured". */
-bool round_configure_relay(struct round *r, struct error **err);
+bool round_configure_relay(struct round *r, const cJSON *routes, cJSON *gateway,
+                           struct error **err);
+/* Closes an Ingress whose proxy-ssl annotations the relay cannot apply to one of its backends. */
+void controller_check_backend_tls(struct controller *c, struct ingress *i);
+/* Adds the sockets for TLS backends to the relay's document, and their names to `secured`. */
+void round_add_backend_tls(const struct round *r, const cJSON *routes, cJSON *document,
+                           cJSON *secured);
+/* Copies the endpoints of each member of `backends` into the relay's document. */
+void round_add_endpoints(const struct round *r, cJSON *document, const cJSON *backends);
 /* The checked pair of a Secret, owned by the cache; NULL with the reason. */
 const cJSON *controller_key_pair(struct controller *c, const char *secret_key, struct error **err);
 

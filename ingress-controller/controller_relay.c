@@ -2,7 +2,6 @@
 #include <string.h>
 #include "common/base/mem.h"
 #include "common/json/json.h"
-#include "common/tls/sha256.h"
 #include "ingress-controller/controller_internal.h"
 #include "ingress-controller/relay_routes.h"
 
@@ -37,7 +36,7 @@ static cJSON *gateway_ports(const struct round *r)
     return ports;
 }
 
-static void add_endpoints(const struct round *r, cJSON *document, const cJSON *backends)
+void round_add_endpoints(const struct round *r, cJSON *document, const cJSON *backends)
 {
     const cJSON *backend;
     cJSON_ArrayForEach (backend, backends)
@@ -65,66 +64,25 @@ static void reserve_ingress_hosts(const struct round *r, const cJSON *document)
             json_map_set(hosts, r->ingresses[i]->locations[n].host, cJSON_CreateTrue());
 }
 
-/* Returns the backend's endpoints for nginx: a socket of the relay, or none. The socket's name
- * changes with the policy and the pods, so that nginx does not reuse older connections. */
-static cJSON *add_backend_socket(const struct round *r, cJSON *document, const cJSON *policy,
-                                 const char *alpn)
-{
-    const cJSON *pods = json_get(json_get(document, "endpoints"), policy->string);
-    cJSON *endpoints = cJSON_CreateArray();
-    if (!policy->child || !cJSON_IsArray(pods) || !pods->child)
-        return endpoints;
-    cleanup_buf struct buf identity = {0};
-    buf_printf(&identity, "%s %s ", policy->string, alpn);
-    json_print(policy, &identity);
-    json_print(pods, &identity);
-    cleanup_free char *hash = sha256_hex(buf_str(&identity));
-    cleanup_free char *path = mem_printf("%s/tls-%.32s.sock", r->c->options.run_dir, hash);
-    cleanup_free char *address = mem_printf("unix:%s", path);
-    cJSON *entry = cJSON_AddObjectToObject(json_ensure_object(document, "sockets"), path);
-    json_set_str(entry, "backend", policy->string);
-    json_set_str(entry, "alpn", alpn);
-    cJSON *endpoint = cJSON_CreateArray();
-    json_append_str(endpoint, address);
-    cJSON_AddItemToArray(endpoint, cJSON_CreateNumber(0));
-    cJSON_AddItemToArray(endpoints, endpoint);
-    return endpoints;
-}
-
-static void add_backend_tls(struct round *r, cJSON *document)
-{
-    const cJSON *policy;
-    json_set(document, "tls", json_dup(r->gateway.backend_tls));
-    add_endpoints(r, document, r->gateway.backend_tls);
-    cJSON_ArrayForEach (policy, r->gateway.backend_tls) {
-        cJSON *secured = json_ensure_object(r->gateway.document, "secured");
-        cleanup_free char *http1 = mem_printf("https://%s", policy->string);
-        cleanup_free char *http2 = mem_printf("grpcs://%s", policy->string);
-        cJSON_AddItemToObject(secured, http1, add_backend_socket(r, document, policy, "http/1.1"));
-        cJSON_AddItemToObject(secured, http2, add_backend_socket(r, document, policy, "h2"));
-    }
-}
-
 static void add_streams(const struct round *r, cJSON *document)
 {
     const cJSON *port;
     json_set(document, "streams", json_dup(r->gateway.streams));
-    add_endpoints(r, document, r->gateway.stream_backends);
+    round_add_endpoints(r, document, r->gateway.stream_backends);
     cJSON_ArrayForEach (port, r->gateway.streams)
         add_key_pairs(r, document, port);
     reserve_ingress_hosts(r, document);
 }
 
-bool round_configure_relay(struct round *r, struct error **err)
+bool round_configure_relay(struct round *r, const cJSON *routes, cJSON *gateway, struct error **err)
 {
     struct controller *c = r->c;
     cleanup_json cJSON *document = cJSON_CreateObject();
     json_map_set(document, "passthrough", passthrough(r));
     json_map_set(document, "ports", gateway_ports(r));
-    if (r->gateway.document) {
+    if (r->gateway.document)
         add_streams(r, document);
-        add_backend_tls(r, document);
-    }
+    round_add_backend_tls(r, routes, document, json_ensure_object(gateway, "secured"));
     if (!relay_configure(c->relay, document, err))
         return false;
     /* From the first one on: nginx stops to listen, and the connections that wait at its socket are

@@ -145,6 +145,10 @@ char *credentials_read(enum credentials_purpose purpose, const cJSON *object, co
         cleanup_json cJSON *headers = credentials_headers(object, err);
         return headers ? json_text(headers) : NULL;
     }
+    const cJSON *data = json_get(object, "data");
+    if (purpose == CREDENTIALS_PAIR && json_get(data, "ca.crt") && !json_get(data, "tls.crt") &&
+        !json_get(data, "tls.key"))
+        return mem_strdup("");
     bool ok = purpose == CREDENTIALS_PAIR
                   ? credentials_pair(object, &value, err)
                   : credentials_users(object, purpose == CREDENTIALS_USERS_MAP, &value, err);
@@ -218,6 +222,8 @@ void credentials_apply(struct ingress *i, const cJSON *response_headers, credent
     if (!verify || strcmp(verify, "off") != 0)
         resolve_reference(&l, i, "auth-tls-secret", CREDENTIALS_AUTHORITY, "authority");
     resolve_reference(&l, i, "proxy-ssl-secret", CREDENTIALS_PAIR, "pair");
+    if (ingress_setting_flag(&i->settings, "proxy-ssl-verify"))
+        resolve_reference(&l, i, "proxy-ssl-secret", CREDENTIALS_AUTHORITY, "backend-authority");
     resolve_reference(&l, i, "custom-headers", CREDENTIALS_HEADERS, "headers");
     check_headers(i, response_headers);
     if (ingress_setting_text(&i->settings, "auth-url"))

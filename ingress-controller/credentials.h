@@ -15,9 +15,9 @@ struct credentials *credentials_start(struct kube_client *client, const char *ru
                                       void (*changed)(void *userdata), void *userdata);
 bool credentials_wait_synced(struct credentials *c);
 /* Adds to the settings of an Ingress what it names: "users" and "pair" (paths of files),
- * "authority" (PEM), "headers" and "auth-headers"
- * ({name: value}); closes it when something can't be had. response_headers: the names that
- * custom-headers may have, a list; empty: any. */
+ * "authority" and "backend-authority" (PEM), "headers" and "auth-headers" ({name: value}); closes
+ * it when something can't be had. response_headers: the names that custom-headers may have, a list;
+ * empty: any. */
 void credentials_add(struct credentials *c, struct ingress *i, const cJSON *response_headers);
 /* The headers of a ConfigMap, "namespace/name", as JSON; NULL: they can't be had. */
 cJSON *credentials_headers_of(struct credentials *c, const char *key, struct error **err);
@@ -49,7 +49,7 @@ enum credentials_purpose {
     CREDENTIALS_USERS_MAP = 'm',
     CREDENTIALS_AUTHORITY = 'a', /* PEM */
     CREDENTIALS_CA_BUNDLE = 'c', /* PEM, from a ConfigMap */
-    CREDENTIALS_PAIR = 'p',      /* a file's path */
+    CREDENTIALS_PAIR = 'p',      /* a file's path; "" if the Secret has only a CA */
     CREDENTIALS_HEADERS = 'h',   /* JSON */
 };
 /* What an object has for a purpose; files are written into the folder. Caller frees; NULL with the

@@ -165,6 +165,7 @@ static bool open_backend_socket(struct relay *r, const cJSON *entry, struct erro
     if (strmap_has(&r->backend_listeners, entry->string))
         return true;
     cleanup_free char *address = mem_printf("unix://%s", entry->string);
+    unlink(entry->string); /* a controller that was killed has left it */
     int port, fd = httpd_listen(address, &port, err);
     if (fd < 0)
         return false;

@@ -17,7 +17,8 @@ struct relay *relay_start(const char *run_dir, struct error **err);
  *   "streams", "tls": gateway_outcome's streams and backend_tls
  *   "endpoints": {BACKEND: [["10.244.0.7", 8443], ...]}
  *   "pairs": {SECRET: {"certificate": PEM, "key": PEM}}
- *   "sockets": {PATH: {"backend": BACKEND, "alpn": "h2"}}, where nginx reaches TLS backends */
+ *   "sockets": {PATH: {"backend": BACKEND, "alpn": "h2", "identity": SECRET}}, where nginx reaches
+ * TLS backends. For an Ingress, a socket has its own "tls" and the "endpoint" to try first. */
 bool relay_configure(struct relay *r, const cJSON *document, struct error **err);
 /* Takes TLS connections from these listening sockets, too, which stay the caller's; the second may
  * be -1. proxied: each begins with the PROXY protocol. */

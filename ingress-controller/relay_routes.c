@@ -42,15 +42,39 @@ cJSON *relay_target_of_endpoints(const cJSON *endpoints, unsigned turn)
     return target;
 }
 
-cJSON *relay_target_of_backend(const cJSON *document, const char *name, bool applies_policy)
+/* `user`: the route or the socket, which may name a certificate for the backend. */
+static cJSON *target_of_backend(const cJSON *document, const char *name, const cJSON *policy,
+                                const cJSON *user)
 {
-    const cJSON *policy = applies_policy ? json_get(json_get(document, "tls"), name) : NULL;
-    if (policy && !policy->child)
+    const char *identity = policy ? json_str(user, "identity") : NULL;
+    const cJSON *pair = identity ? json_get(json_get(document, "pairs"), identity) : NULL,
+                *endpoints = json_get(json_get(document, "endpoints"), name), *endpoint;
+    if ((policy && !policy->child) || (identity && !pair))
         return cJSON_CreateObject();
-    cJSON *target = relay_target_of_endpoints(json_get(json_get(document, "endpoints"), name),
-                                              (unsigned)random());
+    unsigned turn = (unsigned)random(), index = 0;
+    cJSON_ArrayForEach (endpoint, endpoints) {
+        if (json_equal(endpoint, json_get(user, "endpoint")))
+            turn = index;
+        index++;
+    }
+    cJSON *target = relay_target_of_endpoints(endpoints, turn);
     if (policy)
         json_set(target, "tls", json_dup(policy));
+    if (pair)
+        json_set(target, "tls.pair", json_dup(pair));
+    return target;
+}
+
+cJSON *relay_target_of_socket(const cJSON *document, const cJSON *socket)
+{
+    const char *name = json_str_or(socket, "backend", "");
+    const cJSON *policy = json_get(socket, "tls");
+    if (!policy)
+        policy = json_get(json_get(document, "tls"), name);
+    if (!policy) /* it has just gone */
+        return cJSON_CreateObject();
+    cJSON *target = target_of_backend(document, name, policy, socket);
+    json_set_str(target, "alpn", json_str(socket, "alpn"));
     return target;
 }
 
@@ -76,10 +100,13 @@ cJSON *relay_target_of_route(const cJSON *document, const cJSON *route)
     const cJSON *pair = secret ? json_get(json_get(document, "pairs"), secret) : NULL;
     if (secret && !pair)
         return cJSON_CreateObject();
-    cJSON *target = relay_target_of_backend(document, choose_by_weight(json_get(route, "backends")),
-                                            pair != NULL);
-    if (pair)
+    const char *name = choose_by_weight(json_get(route, "backends"));
+    cJSON *target = target_of_backend(
+        document, name, pair ? json_get(json_get(document, "tls"), name) : NULL, route);
+    if (pair) {
         json_set(target, "pair", json_dup(pair));
+        json_set_str(target, "pair.clientCA", json_str(route, "clientCA"));
+    }
     return target;
 }
 

@@ -17,7 +17,7 @@ const cJSON *relay_find_route(const cJSON *document, int port, const char *host)
  * protocol to offer it; "pair": the certificate and key to terminate TLS with}. It has no endpoints
  * if the connection must be refused. The caller frees it. */
 cJSON *relay_target_of_endpoints(const cJSON *endpoints, unsigned turn);
-cJSON *relay_target_of_backend(const cJSON *document, const char *name, bool applies_policy);
+cJSON *relay_target_of_socket(const cJSON *document, const cJSON *socket);
 cJSON *relay_target_of_route(const cJSON *document, const cJSON *route);
 
 /* Could a new session of this route still go to the endpoint? */

@@ -325,11 +325,7 @@ void stream_open(struct relay *r, const struct relay_listener *l, int fd)
     if (l->kind == LISTENER_TCP) {
         s->target = relay_target_of_route(r->document, relay_find_route(r->document, l->port, ""));
     } else if (l->kind == LISTENER_BACKEND) {
-        s->target =
-            relay_target_of_backend(r->document, json_str_or(l->backend, "backend", ""), true);
-        json_set_str(s->target, "alpn", json_str(l->backend, "alpn"));
-        if (!json_get(s->target, "tls")) /* the policy has just gone */
-            json_remove(s->target, "endpoints");
+        s->target = relay_target_of_socket(r->document, l->backend);
     } else {
         set_deadline(r, s, START_MS);
         poll_side(r, &s->client, EPOLLIN);

@@ -4,9 +4,11 @@
 #include "common/base/buf.h"
 
 struct relay_tls;
-/* Bytes for the peer are appended to `wire`. Both return NULL on failure. */
+/* Bytes for the peer are appended to `wire`. Both return NULL on failure.
+ * If key_pair has a "clientCA", it must outlive the result, and the client needs a certificate. */
 struct relay_tls *relay_tls_accept(const cJSON *key_pair, struct buf *wire);
-/* policy: see gateway_outcome.backend_tls; it must outlive the result. alpn may be NULL. */
+/* policy: see gateway_outcome.backend_tls, or ingress_backend_tls(); either may also have a "pair"
+ * to present. It must outlive the result. alpn may be NULL. */
 struct relay_tls *relay_tls_connect(const cJSON *policy, const char *alpn, struct buf *wire);
 void relay_tls_free(struct relay_tls *t);
 

@@ -10,6 +10,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/ingress/cipher_list.h"
 #include "common/ingress/names.h"
 
 #define TIMEOUT_MAX_S 2000000 /* what nginx can wait: 23 days */
@@ -273,6 +274,23 @@ static cJSON *read_reference(const char *text)
                : NULL;
 }
 
+static cJSON *read_protocol(const char *text)
+{
+    return read_choice("SSLv2,SSLv3,TLSv1,TLSv1.1,TLSv1.2,TLSv1.3", text);
+}
+
+static cJSON *read_protocols(const char *text)
+{
+    cleanup_free char *with_commas = mem_strdup(text);
+    for (char *c = with_commas; (c = strpbrk(c, " \t\r\n"));)
+        *c = ',';
+    cJSON *list = read_list(with_commas, read_protocol);
+    if (json_has_str(list, "TLSv1.2") || json_has_str(list, "TLSv1.3"))
+        return list;
+    cJSON_Delete(list);
+    return NULL;
+}
+
 cJSON *annotation_value(const struct value_form *form, const char *text)
 {
     switch (form->kind) {
@@ -314,6 +332,10 @@ cJSON *annotation_value(const struct value_form *form, const char *text)
         return read_pattern(text);
     case VALUE_REPLACEMENT:
         return read_replacement(text);
+    case VALUE_CIPHERS:
+        return cipher_list_read(text);
+    case VALUE_PROTOCOLS:
+        return read_protocols(text);
     case VALUE_REFERENCE:
         return read_reference(text);
     }
@@ -339,6 +361,8 @@ const char *value_form_text(const struct value_form *form, char *out, size_t siz
         [VALUE_PATH] = "a path",
         [VALUE_PATTERN] = "text, or ~ and a regular expression",
         [VALUE_REPLACEMENT] = "text or an expression, and what takes its place",
+        [VALUE_CIPHERS] = "an OpenSSL cipher list with a usual suite of TLS 1.2",
+        [VALUE_PROTOCOLS] = "a list of TLS versions with TLSv1.2 or TLSv1.3",
         [VALUE_REFERENCE] = "the name of an object, or namespace/name",
     };
     if (form->kind == VALUE_NUMBER)

@@ -39,6 +39,8 @@ enum value_kind {
     VALUE_PATTERN,
     VALUE_REPLACEMENT, /* VALUE_PATTERN, a blank, and what takes its place: [pattern, text]; "off":
                           false */
+    VALUE_CIPHERS,     /* see cipher_list_read() */
+    VALUE_PROTOCOLS,   /* TLS versions, among them 1.2 or 1.3: ["TLSv1.2", ...] */
     VALUE_REFERENCE,   /* the name of an object, or its namespace, a slash and its name */
 };
 struct value_form {

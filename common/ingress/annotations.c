@@ -130,13 +130,13 @@ static const struct annotation annotations[] = {
     {"proxy-redirect-to", TRAFFIC, {.kind = VALUE_TEXT}},
     {"proxy-request-buffering", TRAFFIC, {.kind = VALUE_FLAG}},
     {"proxy-send-timeout", TRAFFIC, {.kind = VALUE_SECONDS}},
-    {"proxy-ssl-ciphers", NEEDLESS, {.kind = VALUE_TEXT}},
-    {"proxy-ssl-name", TRAFFIC, {.kind = VALUE_TEXT}},
-    {"proxy-ssl-protocols", NEEDLESS, {.kind = VALUE_TEXT}},
-    {"proxy-ssl-secret", TRAFFIC, {.kind = VALUE_REFERENCE}},
-    {"proxy-ssl-server-name", NEEDLESS, {.kind = VALUE_FLAG}},
-    {"proxy-ssl-verify", TRAFFIC, CHOICE("off,false")},
-    {"proxy-ssl-verify-depth", NEEDLESS, {.kind = VALUE_TEXT}},
+    {"proxy-ssl-ciphers", ACCESS, {.kind = VALUE_CIPHERS}},
+    {"proxy-ssl-name", ACCESS, {.kind = VALUE_TEXT}},
+    {"proxy-ssl-protocols", ACCESS, {.kind = VALUE_PROTOCOLS}},
+    {"proxy-ssl-secret", ACCESS, {.kind = VALUE_REFERENCE}},
+    {"proxy-ssl-server-name", TRAFFIC, {.kind = VALUE_FLAG}},
+    {"proxy-ssl-verify", ACCESS, {.kind = VALUE_FLAG}},
+    {"proxy-ssl-verify-depth", ACCESS, NUMBER(0, 100)},
     {"rewrite-target", ROUTE, {.kind = VALUE_REWRITE}},
     {"satisfy", ACCESS, CHOICE("all,any")},
     {"server-alias", TRAFFIC, {.kind = VALUE_TEXT}},
@@ -180,7 +180,7 @@ static bool ends_with(const char *s, const char *end)
     return n >= m && !strcmp(s + n - m, end);
 }
 
-static void close_ingress(struct ingress_settings *s, const char *why)
+void ingress_settings_close(struct ingress_settings *s, const char *why)
 {
     if (!s->closed)
         s->closed = mem_strdup(why);
@@ -208,7 +208,7 @@ static bool take_unknown(struct ingress_settings *s, const char *name, struct bu
     }
     if (!strncmp(name, "auth-", 5)) {
         cleanup_free char *why = mem_printf("annotation " PREFIX "%.100s is not supported", name);
-        close_ingress(s, why);
+        ingress_settings_close(s, why);
     } else {
         buf_printf(warnings, "annotation " PREFIX "%.100s is not supported and has no effect\n",
                    name);
@@ -268,7 +268,7 @@ static bool read_setting(struct ingress_settings *s, const char *name, const cha
         return false;
     }
     if (a->meaning == ACCESS && guards(all, name))
-        close_ingress(s, problem);
+        ingress_settings_close(s, problem);
     else
         buf_printf(warnings, "%s and has no effect\n", problem);
     return true;
@@ -296,7 +296,7 @@ static void check_together(struct ingress_settings *s, struct buf *warnings)
         buf_adds(warnings, "annotation " PREFIX "mirror-host has no effect without " PREFIX
                            "mirror-target\n");
     if (ingress_setting_text(s, "auth-type") && !ingress_setting_text(s, "auth-secret"))
-        close_ingress(s, "annotation " PREFIX "auth-type needs " PREFIX "auth-secret");
+        ingress_settings_close(s, "annotation " PREFIX "auth-type needs " PREFIX "auth-secret");
     check_next_upstream(s, warnings);
     if (json_int(s->document, "proxy-buffer-size", 0) > BUFFER_MAX)
         buf_printf(warnings,
@@ -312,7 +312,7 @@ static void inherit(struct ingress_settings *s, const struct ingress_settings *d
     if (!defaults)
         return;
     if (defaults->closed)
-        close_ingress(s, defaults->closed);
+        ingress_settings_close(s, defaults->closed);
     /* The global auth-url stands back where an Ingress has one of its own or does without. */
     const char *global = json_map_str(annotations_of, PREFIX "enable-global-auth"),
                *own = json_map_str(annotations_of, PREFIX "auth-url");

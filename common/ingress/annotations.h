@@ -25,6 +25,8 @@ bool ingress_settings_read(const cJSON *ingress, const struct ingress_settings *
 void ingress_settings_read_global(const cJSON *data, struct ingress_settings *out,
                                   struct buf *warnings);
 bool ingress_setting_known(const char *name);
+/* The first reason is kept. */
+void ingress_settings_close(struct ingress_settings *s, const char *why);
 void ingress_settings_clear(struct ingress_settings *s);
 
 /* Shorthands for the document. */

@@ -189,6 +189,7 @@ static void read_gateways(struct translation *t)
         }
         g->refused = json_path(all[i], "spec.infrastructure.parametersRef") != NULL;
         read_addresses(t, g);
+        gateway_read_backend_certificate(t, g);
         listeners_find_conflicts(t, g);
     }
 }
@@ -252,6 +253,7 @@ static void gateway_status(struct translation *t, const struct gateway *g)
                       addressed ? ""
                                 : "its Service in the controller's namespace has no address yet; "
                                   "see that Service's events");
+    gateway_add_tls_conditions(g, conditions);
     json_map_set(status, "addresses",
                  addresses && usable ? json_dup(addresses) : cJSON_CreateArray());
     json_map_set(status, "conditions", conditions);
@@ -364,6 +366,8 @@ static cJSON *own_hosts(struct translation *t, const struct listener *l)
         member(member(t->out->document, "ports", cJSON_CreateObject), port, cJSON_CreateObject);
     json_set_int(own, "port", l->port);
     json_set_bool(own, "https", l->https);
+    if (json_path(l->of->object, "spec.tls.frontend"))
+        listener_describe_tls(t, l, own);
     return member(member(own, "listeners", cJSON_CreateObject), l->host, cJSON_CreateObject);
 }
 
@@ -409,6 +413,7 @@ static void fill_document(struct translation *t)
                 continue;
             cJSON *match = json_dup(e->match);
             json_set_int(match, "rule", e->rule);
+            listener_describe_tls(t, e->listener, match);
             cJSON_AddItemToArray(member(places[p], e->host, cJSON_CreateArray), match);
         }
         if (listener_is_shared(e->listener) && *e->host && *e->host != '*')
@@ -423,7 +428,10 @@ static void translation_clear(struct translation *t)
         for (size_t j = 0; j < t->gateways[i].count; j++) {
             free(t->gateways[i].listeners[j].secret);
             free(t->gateways[i].listeners[j].message);
+            cJSON_Delete(t->gateways[i].listeners[j].clients);
         }
+        free(t->gateways[i].identity);
+        free(t->gateways[i].identity_problem);
         free(t->gateways[i].listeners);
     }
     for (size_t i = 0; i < t->entry_count; i++)
@@ -447,6 +455,7 @@ void gateway_translate(const struct gateway_input *in, struct gateway_outcome *o
                                     .streams = cJSON_CreateObject(),
                                     .stream_backends = cJSON_CreateObject(),
                                     .backend_tls = cJSON_CreateObject(),
+                                    .identities = cJSON_CreateObject(),
                                     .wanted = cJSON_CreateObject(),
                                     .certificates = cJSON_CreateArray()};
     cJSON_AddArrayToObject(out->document, "rules");
@@ -472,6 +481,7 @@ void gateway_outcome_clear(struct gateway_outcome *o)
     cJSON_Delete(o->stream_backends);
     cJSON_Delete(o->backend_tls);
     cJSON_Delete(o->wanted);
+    cJSON_Delete(o->identities);
     for (size_t i = 0; i < o->status_count; i++)
         cJSON_Delete(o->statuses[i].status);
     free(o->statuses);

@@ -33,7 +33,8 @@ struct gateway_input {
     struct kube_object *(*service)(void *ctx, const char *key);
     /* Is there such a Secret, with a certificate and its key? */
     bool (*certificate)(void *ctx, const char *key, struct error **err);
-    /* The PEM text under ca.crt in a ConfigMap or Secret, borrowed; needed only with policies. */
+    /* The PEM text under ca.crt in a ConfigMap or Secret, borrowed. If this is NULL, there must be
+     * no policies, and the CAs of listeners are taken to exist. */
     const char *(*ca_bundle)(void *ctx, bool is_secret, const char *key, struct error **err);
     void *ctx;
 };
@@ -47,8 +48,12 @@ struct gateway_outcome {
      * "shared": {"http": {"exact": {HOST: true}, "owners": {HOST: NAMESPACE}, "spaces": {NAMESPACE:
      * LISTENERS}}, "https": the same}}. LISTENERS are {HOST: {HOST: [match, ...]}}: the listener's
      * host, and the routes' in it. Matches are in the order in which they are tried; each has its
-     * rule's number, from 1 on. */
+     * rule's number, from 1 on.
+     * With spec.tls, matches and ports also have "identity" (see `identities`), and either
+     * "unverified" or "clients", a key of the document's "clients": {KEY: {"authority": PEM,
+     * "source": the objects that it is from, "optional": bool}}. */
     cJSON *document;
+    cJSON *identities;   /* a member for each Secret with a Gateway's certificate for backends */
     cJSON *origins;      /* for each of the document's rules, its HTTPRoute's "namespace/name" */
     cJSON *backends;     /* a member for each backend that is named */
     cJSON *certificates; /* [{"host": ..., "secret": "namespace/name", "port": in the pod, where it
@@ -59,7 +64,8 @@ struct gateway_outcome {
     cJSON *wanted;
     /* {PORT IN THE POD, or GATEWAY_SHARED_TLS_PORT: {"protocol": "TLS", "TCP" or "UDP",
      * "listeners": {HOST: {HOST: ROUTE}, or true where nginx serves the host}}}. A ROUTE is
-     * {"backends": [{"name": absent if invalid, "weight": ...}], "secret": to terminate TLS}. */
+     * {"backends": [{"name": absent if invalid, "weight": ...}], "secret": to terminate TLS,
+     * "clientCA": PEM, "identity": as in a match}. */
     cJSON *streams;
     cJSON *stream_backends; /* a member for each backend that is named there */
     /* {BACKEND: {"hostname": ..., "ca": PEM, or absent for the system's CAs, "names":

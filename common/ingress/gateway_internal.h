@@ -33,8 +33,10 @@ struct listener {
     char *secret; /* "namespace/name" of the certificate */
     /* Why it does not serve; NULL reasons: it does. */
     const char *unaccepted, *unresolved, *conflict;
-    char *message; /* of the first of them */
-    int attached;  /* routes */
+    const char *closed; /* its TLS settings cannot be enforced; it keeps its port and routes */
+    char *message;      /* of the first of them */
+    cJSON *clients;     /* see gateway_outcome.document; NULL if clients need no certificate */
+    int attached;       /* routes */
 };
 struct gateway {
     const cJSON *object;
@@ -42,6 +44,9 @@ struct gateway {
     bool address_unsupported;  /* spec.addresses asks for what cannot be given here */
     const char *asked_address; /* the last that it names; NULL: any will do */
     int asked_count;
+    char *identity; /* the Secret with its certificate for backends, or "invalid"; NULL: none */
+    const char *unresolved; /* why that is invalid */
+    char *identity_problem;
     const char *ns, *name;
     struct listener *listeners;
     size_t count;
@@ -79,7 +84,19 @@ bool listeners_share_port(const struct listener *a, const struct listener *b);
 bool listener_serves(const struct listener *l);
 bool listener_serves_http(const struct listener *l);
 bool listener_is_shared(const struct listener *l); /* also served at the controller's address */
+/* Sets one of the listener's reasons, and its message, unless they are set. Takes the message. */
+void listener_blame(struct listener *l, const char **reason, const char *value,
+                    char *message_taken);
+/* The key of the Secret that a Gateway refers to, or NULL and *problem. The caller frees both. */
+char *gateway_certificate(const struct gateway_input *in, const char *from_ns, const cJSON *ref,
+                          bool *is_denied, char **problem);
 cJSON *listener_status(const struct gateway *g, const struct listener *l);
+
+void listener_read_client_validation(const struct translation *t, struct listener *l);
+void gateway_read_backend_certificate(const struct translation *t, struct gateway *g);
+void gateway_add_tls_conditions(const struct gateway *g, cJSON *conditions);
+/* Adds "clients", "unverified" and "identity" to a match or a port of the document. */
+void listener_describe_tls(const struct translation *t, const struct listener *l, cJSON *to);
 
 /* Copies other controllers' entries of a status list. True if it also had one of ours. */
 bool copy_foreign_statuses(const struct translation *t, const cJSON *from, cJSON *to);

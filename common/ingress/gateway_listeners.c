@@ -22,7 +22,8 @@ static const struct {
 
 bool listener_serves(const struct listener *l)
 {
-    return !l->of->refused && !l->unaccepted && !l->conflict && (!l->terminates_tls || l->secret);
+    return !l->of->refused && !l->unaccepted && !l->conflict && !l->closed &&
+           (!l->terminates_tls || l->secret);
 }
 
 bool listener_serves_http(const struct listener *l)
@@ -35,8 +36,7 @@ bool listener_is_shared(const struct listener *l)
     return l->port && l->port == protocols[l->protocol].shared_port;
 }
 
-/* A reason, with the message of the first one. */
-static void blame(struct listener *l, const char **reason, const char *value, char *message_taken)
+void listener_blame(struct listener *l, const char **reason, const char *value, char *message_taken)
 {
     if (!*reason)
         *reason = value;
@@ -46,26 +46,40 @@ static void blame(struct listener *l, const char **reason, const char *value, ch
         l->message = message_taken;
 }
 
+char *gateway_certificate(const struct gateway_input *in, const char *from_ns, const cJSON *ref,
+                          bool *is_denied, char **problem)
+{
+    const char *ns = json_str_or(ref, "namespace", from_ns), *name = json_str_or(ref, "name", "");
+    cleanup_error struct error *err = NULL;
+    cleanup_free char *key = mem_printf("%s/%s", ns, name);
+    if (*json_str_or(ref, "group", "") ||
+        !same_text(json_str_or(ref, "kind", "Secret"), "Secret")) {
+        *problem = mem_strdup("certificates are read from Secrets only");
+    } else if (!reference_granted(in, "Gateway", from_ns, "Secret", ns, name)) {
+        *is_denied = true;
+        *problem = mem_printf("no ReferenceGrant allows the Secret \"%.250s\" to be used", key);
+    } else if (!in->certificate(in->ctx, key, &err)) {
+        *problem = mem_printf("Secret \"%.250s\": %s", key, error_message(err));
+    } else {
+        return mem_strdup(key);
+    }
+    return NULL;
+}
+
 /* The first certificate that can be used. */
 static void read_certificates(const struct translation *t, struct listener *l)
 {
     const cJSON *ref, *refs = json_path(l->json, "tls.certificateRefs");
     if (!cJSON_GetArraySize(refs))
-        blame(l, &l->unresolved, "InvalidCertificateRef", mem_strdup("no certificate is named"));
+        listener_blame(l, &l->unresolved, "InvalidCertificateRef",
+                       mem_strdup("no certificate is named"));
     cJSON_ArrayForEach (ref, refs) {
-        const char *ns = json_str_or(ref, "namespace", l->of->ns),
-                   *name = json_str_or(ref, "name", ""), *group = json_str_or(ref, "group", "");
-        cleanup_error struct error *err = NULL;
-        cleanup_free char *key = mem_printf("%s/%s", ns, name);
-        if (*group || !same_text(json_str_or(ref, "kind", "Secret"), "Secret"))
-            blame(l, &l->unresolved, "InvalidCertificateRef",
-                  mem_strdup("certificates are read from Secrets only"));
-        else if (!reference_granted(t->in, "Gateway", l->of->ns, "Secret", ns, name))
-            blame(l, &l->unresolved, "RefNotPermitted",
-                  mem_printf("no ReferenceGrant allows the Secret \"%.250s\" to be used", key));
-        else if (!t->in->certificate(t->in->ctx, key, &err))
-            blame(l, &l->unresolved, "InvalidCertificateRef",
-                  mem_printf("Secret \"%.250s\": %s", key, error_message(err)));
+        bool is_denied = false;
+        char *problem = NULL;
+        cleanup_free char *key = gateway_certificate(t->in, l->of->ns, ref, &is_denied, &problem);
+        if (!key)
+            listener_blame(l, &l->unresolved,
+                           is_denied ? "RefNotPermitted" : "InvalidCertificateRef", problem);
         else if (!l->secret)
             l->secret = mem_strdup(key);
     }
@@ -75,11 +89,14 @@ static void read_tls(const struct translation *t, struct listener *l)
 {
     const char *mode = json_str_or(l->json, "tls.mode", "Terminate");
     l->terminates_tls = same_text(mode, "Terminate");
-    if (l->terminates_tls)
+    if (l->terminates_tls) {
         read_certificates(t, l);
-    else if (l->https || !same_text(mode, "Passthrough"))
-        blame(l, &l->unaccepted, "UnsupportedValue",
-              mem_printf("the TLS mode \"%.50s\" is not supported for this protocol", mode));
+        listener_read_client_validation(t, l);
+    } else if (l->https || !same_text(mode, "Passthrough")) {
+        listener_blame(
+            l, &l->unaccepted, "UnsupportedValue",
+            mem_printf("the TLS mode \"%.50s\" is not supported for this protocol", mode));
+    }
 }
 
 static void read_route_kinds(struct listener *l)
@@ -93,9 +110,10 @@ static void read_route_kinds(struct listener *l)
         if ((bit & possible) && same_text(json_str_or(kind, "group", GATEWAY_GROUP), GATEWAY_GROUP))
             l->kinds |= bit;
         else
-            blame(l, &l->unresolved, "InvalidRouteKinds",
-                  mem_printf("routes of the kind \"%.63s\" are not supported for this protocol",
-                             name));
+            listener_blame(
+                l, &l->unresolved, "InvalidRouteKinds",
+                mem_printf("routes of the kind \"%.63s\" are not supported for this protocol",
+                           name));
     }
 }
 
@@ -120,16 +138,18 @@ void listener_read(const struct translation *t, struct listener *l)
     l->port = (int)json_int(l->json, "port", 0);
     l->own_port = find_own_port(t, l);
     if (l->protocol == PROTOCOL_UNKNOWN)
-        blame(l, &l->unaccepted, "UnsupportedProtocol",
-              mem_printf("protocol \"%.50s\" is not supported", protocol));
+        listener_blame(l, &l->unaccepted, "UnsupportedProtocol",
+                       mem_printf("protocol \"%.50s\" is not supported", protocol));
     else if (!t->in->own && !shared_port)
-        blame(l, &l->unaccepted, "UnsupportedProtocol",
-              mem_printf("%s is not served while all Gateways share one address", protocol));
+        listener_blame(
+            l, &l->unaccepted, "UnsupportedProtocol",
+            mem_printf("%s is not served while all Gateways share one address", protocol));
     else if (!t->in->own && l->port != shared_port)
-        blame(l, &l->unaccepted, "PortUnavailable",
-              mem_printf("%s is served at port %d only", protocol, shared_port));
+        listener_blame(l, &l->unaccepted, "PortUnavailable",
+                       mem_printf("%s is served at port %d only", protocol, shared_port));
     else if (!ingress_host_valid(l->host))
-        blame(l, &l->unaccepted, "UnsupportedValue", mem_strdup("the hostname is not a DNS name"));
+        listener_blame(l, &l->unaccepted, "UnsupportedValue",
+                       mem_strdup("the hostname is not a DNS name"));
     if (l->https || l->protocol == PROTOCOL_TLS)
         read_tls(t, l);
     read_route_kinds(l);
@@ -155,12 +175,13 @@ static void check_sibling(struct listener *l, const struct listener *other)
     if (l == other || !listeners_share_port(l, other))
         return;
     if (outer_protocol(l) != outer_protocol(other))
-        blame(l, &l->conflict, "ProtocolConflict",
-              mem_printf("listener \"%.100s\" has port %d with another protocol", other->name,
-                         other->port));
+        listener_blame(l, &l->conflict, "ProtocolConflict",
+                       mem_printf("listener \"%.100s\" has port %d with another protocol",
+                                  other->name, other->port));
     else if (same_text(l->host, other->host))
-        blame(l, &l->conflict, "HostnameConflict",
-              mem_printf("listener \"%.100s\" has the same port and hostname", other->name));
+        listener_blame(
+            l, &l->conflict, "HostnameConflict",
+            mem_printf("listener \"%.100s\" has the same port and hostname", other->name));
 }
 
 /* Where all Gateways share one address, no namespace gets what another one's older Gateway has. */
@@ -170,9 +191,10 @@ static void check_older_gateway(struct listener *l, const struct gateway *older)
         const struct listener *other = &older->listeners[i];
         if (listeners_share_port(l, other) && same_text(l->host, other->host) &&
             listener_serves(other))
-            blame(l, &l->conflict, "HostnameConflict",
-                  mem_printf("the Gateway \"%.250s/%.250s\" has the same port and hostname",
-                             older->ns, older->name));
+            listener_blame(
+                l, &l->conflict, "HostnameConflict",
+                mem_printf("the Gateway \"%.250s/%.250s\" has the same port and hostname",
+                           older->ns, older->name));
     }
 }
 
@@ -203,12 +225,9 @@ cJSON *listener_status(const struct gateway *g, const struct listener *l)
     }
     json_set_int(s, "attachedRoutes", l->attached);
     cJSON *c = cJSON_AddArrayToObject(s, "conditions");
-    bool accepted = !l->unaccepted && !l->conflict;
-    add_condition(c, g->object, "Accepted", accepted,
-                  l->unaccepted ? l->unaccepted
-                  : l->conflict ? l->conflict
-                                : "Accepted",
-                  accepted ? "" : l->message);
+    const char *refusal = l->unaccepted ? l->unaccepted : l->conflict ? l->conflict : l->closed;
+    add_condition(c, g->object, "Accepted", !refusal, refusal ? refusal : "Accepted",
+                  refusal ? l->message : "");
     add_condition(c, g->object, "Conflicted", l->conflict != NULL,
                   l->conflict ? l->conflict : "NoConflicts", l->conflict ? l->message : "");
     add_condition(c, g->object, "ResolvedRefs", !l->unresolved,

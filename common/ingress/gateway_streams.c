@@ -37,6 +37,9 @@ static cJSON *make_route(struct translation *t, const struct route_entry *e)
     cJSON *route = cJSON_CreateObject(), *backends = cJSON_AddArrayToObject(route, "backends");
     const char *suffix = e->listener->protocol == PROTOCOL_UDP ? MODEL_UDP_SUFFIX : "";
     json_set_str(route, "secret", e->listener->secret);
+    json_set_str(route, "identity", e->listener->of->identity);
+    if (!json_bool(e->listener->clients, "optional", false))
+        json_set_str(route, "clientCA", json_str(e->listener->clients, "authority"));
     for (size_t i = 0; i < e->rules->count; i++) {
         const cJSON *ref;
         cJSON_ArrayForEach (ref, json_get(e->rules->rules[i].document, "backends")) {

@@ -198,6 +198,7 @@ static cJSON *server_json(struct ordered *of_host, size_t count)
         cJSON_AddItemToArray(locations, of_host[i].json);
         /* The oldest that asks for clients' certificates does so for the whole host. */
         if (ingress_setting_text(&l->of->settings, "auth-tls-secret") &&
+            strcmp(json_str_or(l->of->settings.document, "auth-tls-verify-client", ""), "off") &&
             number < json_int(server, "client", INT64_MAX))
             json_set_int(server, "client", number);
     }

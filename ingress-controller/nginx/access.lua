@@ -1,4 +1,4 @@
--- Who may enter: address lists, client certificates, limits. What is judged by nginx itself (passwords) or another server (auth.lua)
+-- Who may enter: address lists and limits. What is judged by nginx itself (passwords) or another server (auth.lua)
 -- is prepared here.
 local access = {}
 local byte, sub = string.byte, string.sub
@@ -38,42 +38,6 @@ function access.address_allowed(settings)
         return false
     end
     return not settings.allow or within(address, settings.allow)
-end
-
--- Does this host's Ingress let nobody in without a certificate?
-function access.needs_certificate(settings)
-    return settings and (settings["auth-tls-verify-client"] or "on") == "on"
-end
-
--- Does the client show the certificate that this host's Ingress asks for? Returns nil, or the status and what to say.
-function access.client_refused(settings, host)
-    local var = ngx.var
-    local mode = settings["auth-tls-verify-client"] or "on"
-    local result = var.ssl_client_verify or "NONE"
-    -- The handshake was for the name that the client asked for then: another host's certificate does not count here.
-    if string.lower(var.ssl_server_name or "") ~= host then
-        return 421, "421 Misdirected Request"
-    end
-    if result == "NONE" then
-        if mode == "on" then
-            return 400, "400 No required SSL certificate was sent"
-        end
-    elseif result ~= "SUCCESS" and mode ~= "optional_no_ca" then
-        return 400, "400 The SSL certificate error"
-    end
-    local name = settings["auth-tls-match-cn"]
-    if name and not ngx.re.find(var.ssl_client_s_dn or "", name, "jo") then
-        return 403, "403 client certificate unauthorized"
-    end
-end
-
--- Tells the application of the client's certificate; what the client itself has written there goes.
-function access.tell_of_client(settings)
-    local var, set = ngx.var, ngx.req.set_header
-    set("ssl-client-verify", var.ssl_client_verify or "NONE")
-    set("ssl-client-subject-dn", var.ssl_client_s_dn)
-    set("ssl-client-issuer-dn", var.ssl_client_i_dn)
-    set("ssl-client-cert", settings["auth-tls-pass-certificate-to-upstream"] and var.ssl_client_escaped_cert or nil)
 end
 
 -- One more request of a client that may have `rate` a second and `burst` at once; false: too many. nginx' limit_req counts the same way.

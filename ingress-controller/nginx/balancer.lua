@@ -176,7 +176,7 @@ end
 function balancer.balance()
     local var, ctx = ngx.var, ngx.ctx
     local backend = var.ingress_backend
-    local list = endpoints(backend)
+    local list = endpoints(var.ingress_secured ~= "" and var.ingress_secured or backend)
     if not list or #list == 0 then
         return ngx.exit(ngx.ERROR)
     end

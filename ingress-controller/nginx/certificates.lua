@@ -4,8 +4,7 @@ local ssl = require "ngx.ssl"
 local certificates = {}
 
 local function build(document)
-    return {hosts = document.hosts or {}, ports = document.ports or {}, pairs = document.pairs or {}, clients = document.clients or {},
-            parsed = {}}
+    return {hosts = document.hosts or {}, ports = document.ports or {}, pairs = document.pairs or {}, parsed = {}}
 end
 
 local function choose(hosts, name)
@@ -41,33 +40,15 @@ local function parse(c, id)
     return c.parsed[id]
 end
 
--- Asks the client for a certificate, where an Ingress of the host wants one. Whether it will do is judged with each request.
-local function ask_client(c, name)
-    name = string.lower(name or "")
-    local client = c.clients[name] or c.clients["*" .. (string.match(name, "%..*$") or "")] or c.clients[""]
-    if not client then
-        return
-    end
-    local err
-    if not client.parsed then
-        client.parsed, err = ssl.parse_pem_cert(client.authority)
-    end
-    local ok = client.parsed
-    if ok then
-        ok, err = ssl.verify_client(client.parsed, client.depth)
-    end
-    if not ok then
-        ngx.log(ngx.ERR, "authority of the clients of ", name, ": ", err)
-        return ngx.exit(ngx.ERROR)
-    end
-end
-
 -- Without a certificate of its own a name gets the default one of nginx.conf.
 function certificates.present()
     local c = state.get("certificates", build)
     local own = c.ports[tostring(ssl.server_port())] -- a Gateway's
-    if not own then
-        ask_client(c, ssl.server_name())
+    local name = string.lower(ssl.server_name() or "")
+    if own then
+        require("clients").ask(require("gateway").own_client_rule(ssl.server_port(), name))
+    else
+        require("clients").ask(require("router").client_rule(name))
     end
     local id = choose(own or c.hosts, ssl.server_name())
     local pair = id and c.pairs[id] and parse(c, id)

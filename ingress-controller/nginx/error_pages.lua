@@ -12,7 +12,7 @@ function error_pages.watch(request, pages)
     var.ingress_turn = cjson.encode({
         ingress = request.settings.ingress, backend = var.ingress_backend, server = var.ingress_server, scheme = var.ingress_scheme,
         timeouts = var.ingress_timeouts, uri = var.ingress_uri, hash = request.hash or nil, path = request.path, host = var.ingress_host,
-        ssl_name = var.ingress_ssl_name, https = var.scheme == "https",
+        ssl_name = var.ingress_ssl_name, secured = var.ingress_secured, pair = var.ingress_pair, https = var.scheme == "https",
     })
 end
 
@@ -28,6 +28,7 @@ function error_pages.pass()
     request.settings, request.hash, request.path, request.second_turn = settings, turn.hash, turn.path, true
     var.ingress_backend, var.ingress_server, var.ingress_scheme = turn.backend, turn.server, turn.scheme
     var.ingress_timeouts, var.ingress_uri, var.ingress_ssl_name = turn.timeouts, turn.uri, turn.ssl_name
+    var.ingress_secured, var.ingress_pair = turn.secured, turn.pair
     ngx.req.clear_header("X-Ingress-Turn")
     return ngx.exec("@second_turn")
 end
@@ -58,6 +59,7 @@ function error_pages.show(status, request, pages, backend)
     request.settings = nil -- the page is another application's: no cookies of this one
     var.ingress_backend, var.ingress_server, var.ingress_scheme = pages, require("balancer").server_of(pages), "http"
     var.ingress_timeouts, var.ingress_uri = "5000,60000,60000", "/"
+    var.ingress_secured = ""
     return ngx.exec("@body_any")
 end
 

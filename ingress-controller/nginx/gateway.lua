@@ -5,26 +5,33 @@ local paths = require "paths"
 local answer = require "answer"
 local balancer = require "balancer"
 local requests = require "requests"
+local clients = require "clients"
 local gateway = {}
 local find, sub, byte = string.find, string.sub, string.byte
 local SLASH = byte("/")
 local NO_TIMEOUT_MS = 86400000
 local CONNECT_MS = 5000
+local TLS_OFFSET = 1000 -- RELAY_TLS_OFFSET
 local DEFAULT_PORTS = {http = 80, https = 443}
 
 -- `shared` is for the address of all Gateways together, `ports` for those that are one Gateway's alone.
 local function build(document)
-    return {rules = document.rules or {}, shared = document.shared or {}, ports = document.ports or {}, secured = document.secured or {}}
+    for _, rule in pairs(document.clients or {}) do
+        rule.accepts_invalid, rule.passes_certificate = rule.optional, rule.optional -- the backend decides
+    end
+    return {rules = document.rules or {}, shared = document.shared or {}, ports = document.ports or {}, secured = document.secured or {},
+            clients = document.clients or {}}
 end
 
--- A backend with a BackendTLSPolicy is named SCHEME://BACKEND. Its endpoint is a socket of the relay, which adds TLS.
+-- A backend with a BackendTLSPolicy is named SCHEME://BACKEND, after the Secret with the Gateway's certificate if there is one. Its
+-- endpoint is a socket of the relay, which adds TLS.
 function gateway.secured_endpoints(name)
     return state.get("gateway", build).secured[name]
 end
 
-local function apply_tls_policy(backend, h2c)
+local function apply_tls_policy(backend, identity, h2c)
     local name = (h2c and "grpcs://" or "https://") .. backend
-    return gateway.secured_endpoints(name) and name or backend
+    return gateway.secured_endpoints(name) and (identity and identity .. " " or "") .. name or backend
 end
 
 -- The members of a table for a host: its own, then wildcards from the longest on, then that of all hosts.
@@ -218,9 +225,9 @@ local function set_timeouts(timeouts)
 end
 
 -- Those whose turn it is, in the places that site.conf has for them. Returns how many.
-local function mirror(mirrors, count)
+local function mirror(mirrors, identity, count)
     for _, other in ipairs(mirrors or {}) do
-        local backend = apply_tls_policy(other.backend)
+        local backend = apply_tls_policy(other.backend, identity)
         if balancer.has_endpoints(backend) and math.random() < other.share and count < 4 then
             count = count + 1
             ngx.var["ingress_mirror" .. count] = backend
@@ -254,7 +261,7 @@ local function serve(rule, match, own_port)
         return redirect(filters.redirect, match, own_port)
     end
     local h2c = rule.grpc or rule.h2c and rule.h2c[backend]
-    backend = apply_tls_policy(backend, h2c)
+    backend = apply_tls_policy(backend, match.identity, h2c)
     var.ingress_backend = backend
     if not balancer.has_endpoints(backend) then
         return answer.say(503, "503 Service Temporarily Unavailable")
@@ -269,13 +276,53 @@ local function serve(rule, match, own_port)
             rewrite(list.rewrite, match, h2c)
         end
     end
-    local mirrored = mirror(filters.mirrors, mirror(rule.mirrors, 0)) > 0
+    local mirrored = mirror(filters.mirrors, match.identity, mirror(rule.mirrors, match.identity, 0)) > 0
     if h2c then
         var.ingress_scheme = "grpc"
         var.ingress_server = var.ingress_server == "backend" and "grpc" or var.ingress_server
         return ngx.exec(mirrored and "@gateway_h2c_mirrored" or "@gateway_h2c")
     end
     return ngx.exec(mirrored and "@gateway_mirrored" or "@gateway")
+end
+
+-- Answers a client that lacks the certificate which a match or a port requires, and does not return then.
+local function check_client(document, place)
+    local rule = document.clients[place.clients]
+    if rule then
+        local status, text = clients.refusal(rule)
+        if status then
+            return answer.say(status, text)
+        end
+    end
+    if rule or place.unverified then
+        clients.describe(rule)
+    end
+end
+
+-- The rule of the first route for this host that has one.
+local function client_rule(document, listeners, host)
+    for list in each_host(each_host(listeners or {}, host)() or {}, host) do
+        for _, match in ipairs(list) do
+            if match.clients then
+                return document.clients[match.clients]
+            end
+        end
+    end
+end
+
+-- For a handshake at one of nginx's ports behind the relay.
+function gateway.own_client_rule(nginx_port, host)
+    local document = state.get("gateway", build)
+    local own = document.ports[tostring(nginx_port - TLS_OFFSET)]
+    return own and (document.clients[own.clients] or client_rule(document, own.listeners, host))
+end
+
+-- For a handshake at the shared address. The second result: does a route name exactly this host?
+function gateway.shared_client_rule(host)
+    local document = state.get("gateway", build)
+    local scheme = next(document.clients) and document.shared.https
+    local owner = scheme and each_host(scheme.owners or {}, host)()
+    return owner and client_rule(document, scheme.spaces[owner], host), owner and scheme.exact and scheme.exact[host]
 end
 
 -- A request is one listener's, that of the most specific host.
@@ -288,6 +335,7 @@ local function route_by(document, listeners, host, own_port)
     for list in each_host(listener, host) do
         local match = find_match(list, request)
         if match then
+            check_client(document, match)
             serve(document.rules[match.rule], match, own_port)
             return true
         end
@@ -324,7 +372,9 @@ function gateway.route_own(port)
         ngx.var.ingress_client_port = own.port
         if is_misdirected(own) then
             answer.say(421, "421 Misdirected Request")
-        elseif not route_by(document, own.listeners, ngx.var.host, own.port) then
+        end
+        check_client(document, own)
+        if not route_by(document, own.listeners, ngx.var.host, own.port) then
             answer.say(404, "404 Not Found")
         end
     end

@@ -5,6 +5,7 @@ local gateway = require "gateway"
 local requests = require "requests"
 local paths = require "paths"
 local access = require "access"
+local clients = require "clients"
 local balancer = require "balancer"
 local answer = require "answer"
 local replies = require "replies"
@@ -17,6 +18,7 @@ local DEFAULT_BODY_SIZE = 1048576
 
 local function prepare_settings(settings)
     settings.allow = access.compile_ranges(settings["allowlist-source-range"] or settings["whitelist-source-range"])
+    settings.client = clients.rule_of_ingress(settings)
     settings.deny = access.compile_ranges(settings["denylist-source-range"])
     settings.unlimited = access.compile_ranges(settings["limit-allowlist"] or settings["limit-whitelist"])
     settings.timeouts = string.format("%d,%d,%d", settings["proxy-connect-timeout"] or 5000, settings["proxy-send-timeout"] or 60000,
@@ -71,10 +73,7 @@ local function build(document)
         by_name[settings.ingress] = settings
     end
     for host, server in pairs(document.servers or {}) do
-        server.client = server.client and ingresses[server.client]
-        if server.client and server.client["auth-tls-verify-client"] == "off" then
-            server.client = nil
-        end
+        server.client = server.client and ingresses[server.client].client
         for _, location in ipairs(server.locations) do
             prepare_location(location, server, ingresses, global)
         end
@@ -130,6 +129,33 @@ local function redirecting_root(server, uri)
     return root and (root.redirects or (root.app_root and uri == "/")) and root or nil
 end
 
+local function server_by_pattern(servers, patterns, host)
+    local dot = find(host, ".", 1, true)
+    local server = dot and servers["*" .. sub(host, dot)]
+    for i = 1, server and 0 or #patterns do
+        if ngx.re.find(host, patterns[i][1], "ijo") then
+            return servers[patterns[i][2]]
+        end
+    end
+    return server
+end
+
+-- Whose CAs a handshake for this name at the shared address uses. Of a host that Ingresses serve, clients are asked for a Gateway's
+-- sake only if a route names that host.
+function router.client_rule(host)
+    local document = routes()
+    local of_gateway, is_exact = gateway.shared_client_rule(host)
+    local server = document.servers[host]
+    if not server and is_exact and of_gateway then
+        return of_gateway
+    end
+    server = server or server_by_pattern(document.servers, document.patterns, host)
+    if server then
+        return server.client or (is_exact and of_gateway)
+    end
+    return of_gateway or (document.servers[""] and document.servers[""].client)
+end
+
 -- The host's own rules, those of a wildcard for it, then those for all hosts. HTTPRoutes come after the rules of Ingresses for as
 -- exact a host; they answer themselves.
 local function find_location(servers, patterns, host, uri)
@@ -138,14 +164,7 @@ local function find_location(servers, patterns, host, uri)
         if gateway.knows(host) then
             gateway.route(host)
         end
-        local dot = find(host, ".", 1, true)
-        server = dot and servers["*" .. sub(host, dot)]
-    end
-    for i = 1, server and 0 or #patterns do
-        if ngx.re.find(host, patterns[i][1], "ijo") then
-            server = servers[patterns[i][2]]
-            break
-        end
+        server = server_by_pattern(servers, patterns, host)
     end
     local location, captures
     if server then
@@ -170,7 +189,8 @@ local function redirect_to_tls(server, location, settings)
     if var.ingress_proto ~= "http" or location.no_tls_redirect then
         return false
     end
-    return settings["force-ssl-redirect"] or access.needs_certificate(server.client) or (settings["ssl-redirect"] ~= false and server.tls)
+    return settings["force-ssl-redirect"] or (server.client and not server.client.optional) or
+        (settings["ssl-redirect"] ~= false and server.tls)
 end
 
 -- Where an annotation sends the client; nil: nowhere.
@@ -192,6 +212,27 @@ local function redirect(target, status)
     return answer.say(status, "")
 end
 
+-- Answers a client that lacks the certificate which the rule requires, and does not return then.
+local function check_client(rule, location)
+    local var = ngx.var
+    if var.scheme ~= "https" then
+        if not rule.optional and not location.is_challenge then
+            return answer.say(403, "403 Forbidden") -- without TLS nobody shows a certificate
+        end
+        return clients.describe(nil)
+    end
+    if string.lower(var.ssl_server_name or "") ~= var.host then
+        return answer.say(421, "421 Misdirected Request")
+    end
+    local status, text = clients.refusal(rule)
+    if status == 400 and rule.error_page then
+        return redirect(paths.expand(rule.error_page), 302)
+    elseif status then
+        return answer.say(status, text)
+    end
+    clients.describe(rule)
+end
+
 -- Is the client shut out? Then it is answered. `anyway`: its address is enough (satisfy: any).
 local function shut_out(document, server, settings, request)
     local allowed, anyway = access.address_allowed(settings), false
@@ -202,18 +243,11 @@ local function shut_out(document, server, settings, request)
     if not allowed or (document.global.blocked and not access.address_allowed({deny = document.global.blocked})) then
         return answer.say(403, "403 Forbidden")
     end
-    if server.client and ngx.var.scheme == "https" then
-        local status, text = access.client_refused(server.client, ngx.var.host)
-        if status then
-            local page = server.client["auth-tls-error-page"]
-            if page and status == 400 then
-                return redirect(paths.expand(page), 302)
-            end
-            return answer.say(status, text)
-        end
-        access.tell_of_client(server.client)
-    elseif access.needs_certificate(server.client) and not request.location.is_challenge then
-        return answer.say(403, "403 Forbidden") -- without TLS nobody shows a certificate
+    if server.client then
+        check_client(server.client, request.location)
+    end
+    if settings.client and settings.client ~= server.client then -- it may be stricter than the host's oldest Ingress
+        check_client(settings.client, request.location)
     end
     local within, status = access.within_limits(settings, document.global, request)
     if not within then
@@ -279,7 +313,7 @@ local function prepare_connection(settings, global, captures)
     if settings["proxy-ssl-name"] then
         var.ingress_ssl_name = paths.expand(settings["proxy-ssl-name"])
     end
-    if settings.pair then
+    if settings.pair and var.ingress_secured == "" then
         var.ingress_pair = settings.pair
         var.ingress_server = var.ingress_server == "backend" and "alone" or var.ingress_server
     end
@@ -316,6 +350,14 @@ local function serve(document, location, captures, request)
     var.ingress_backend = backend
     var.ingress_server = balancer.server_of(backend)
     var.ingress_scheme = settings["backend-protocol"] == "AUTO_HTTP" and var.scheme or schemes[settings["backend-protocol"]] or "http"
+    if settings["relay-tls"] and var.ingress_scheme ~= "http" then
+        var.ingress_secured = settings.ingress .. "://" .. backend
+        var.ingress_scheme = var.ingress_scheme == "grpcs" and "grpc" or "http"
+        if not balancer.has_endpoints(var.ingress_secured) then
+            return answer.say(503, "503 Service Temporarily Unavailable")
+        end
+        var.ingress_server = "backend"
+    end
     var.ingress_timeouts = settings.timeouts
     if settings["upstream-vhost"] then
         var.ingress_host = paths.expand(settings["upstream-vhost"], captures)
