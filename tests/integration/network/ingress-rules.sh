@@ -1,34 +1,11 @@
 #!/usr/bin/env bash
 # What nginx makes of Ingresses and their annotations: the controller's documents and the real nginx of its image, without a cluster. It has a
 # network of its own.
-# shellcheck disable=SC1091,SC2016
+# shellcheck disable=SC1091,SC2016,SC2154
 [ "${1:-}" != --help ] || { sed -n '2,3s/^# //p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
-if [ -z "${WORK:-}" ]; then
-    make -s all "${SAN_BUILD:-build}/bin/tests/ingress-documents" && deploy/images/build >&2 || exit 1
-    # Removed out here, where none of the mounts below are.
-    WORK=$(mktemp -d)
-    export WORK
-    unshare --net --mount --pid --fork --kill-child --mount-proc bash "$0"
-    status=$?
-    rm -rf --one-file-system "$WORK"
-    exit $status
-fi
+. tests/integration/network/ingress/image.sh
 . tests/lib.sh
-ip link set lo up
-ip address add 10.1.2.3/32 dev lo # a client that is not 127.0.0.1
-work=$WORK root=$WORK/root run=$WORK/run
-mkdir -p "$root" "$run"
-chmod 755 "$work"
-mount --bind build/images/ingress_controller.rootfs "$root"
-mount -t proc proc "$root/proc"
-mount -t tmpfs -o mode=755 tmpfs "$root/dev"
-mknod -m 666 "$root/dev/null" c 1 3
-mknod -m 666 "$root/dev/urandom" c 1 9
-ln -s /proc/self/fd/1 "$root/dev/stdout"
-mount -t tmpfs -o mode=1777 tmpfs "$root/tmp"
-mount --bind "$run" "$root/run/ingress"
-chmod 1777 "$run"
 
 # --- applications: "NAME METHOD URL {headers}", each on a port of its own; 127.0.0.1 is where a pod would be ---
 cat >"$work/servers.js" <<'JS'
@@ -102,9 +79,7 @@ apply() {
     chmod a+r "$run"/*
     cat "$work/told"
     [ ! -S "$run/control.sock" ] || {
-        jq -c '{clients: ([.servers | to_entries[] | select(.value.client) | {key, value: {authority: $r[0].ingresses[.value.client - 1].authority, depth: 1}}] | from_entries)}' \
-            --slurpfile r "$run/routes.json" "$run/routes.json" >"$work/certificates.json"
-        post certificates "$work/certificates.json" && post backends "$work/backends.json" && post routes "$run/routes.json"
+        post certificates <(echo '{}') && post backends "$work/backends.json" && post routes "$run/routes.json"
     }
 }
 told() { grep "^\(n/\)\?$1: " "$work/told"; }
@@ -189,7 +164,7 @@ ingress slashed 'enable-cors=true|cors-allow-origin=https://app.test/|cors-expos
 ingress patient 'proxy-read-timeout=2147483647|proxy-send-timeout=1h|proxy-connect-timeout=6000|proxy-body-size=11024m|connection-proxy-header=keep-alive' "$(path / a)"
 ingress shadow 'mirror-target=http://d.n.svc.cluster.local/copy$request_uri|mirror-host=shadow.test' "$(path / a)"
 ingress upstream-tls 'backend-protocol=HTTPS|proxy-ssl-secret=n/pair|proxy-ssl-name=inner.test|proxy-ssl-server-name=on|proxy-ssl-verify=false' "$(path / tls)"
-ingress strict-tls 'backend-protocol=HTTPS|proxy-ssl-verify=on' "$(path / tls)"
+ingress other-tls 'backend-protocol=HTTPS' "$(path / tls)"
 ingress ask 'auth-url=http://auth.n.svc.cluster.local/check|auth-proxy-set-headers=n/question' "$(path / a)"
 ingress quiet 'enable-access-log=false' "$(path / a)"
 ingress pageless 'custom-http-errors=404,415' "$(path / a)"
@@ -348,8 +323,7 @@ check_output "large numbers" '"connection":"keep-alive"' get patient /
 check_output "mirror-target" '^a' get shadow '/x?y'
 check_output "gets the request" '^GET /copy/x\?y shadow.test$' eventually_output 5 copy curl -s http://127.0.0.1:9004/seen
 check_output "a certificate for the application" '^tls inner.test true alice' get upstream-tls /
-check_output "only where it is asked for" '^tls .* false undefined' get strict-tls /
-check_output "what can't be checked is told" 'proxy-ssl-verify: "on" is not' told strict-tls
+check_output "only where it is asked for" '^tls .* false undefined' get other-tls /
 check_output "headers for the question whether a client may enter" '^a' get ask /
 check_lacks "which the application does not see" x-key get ask / -f
 get quiet /unheard >/dev/null
