@@ -28,6 +28,8 @@
 #define GATEWAY_MS 10000
 /* When a Secret is asked for again that could not be read. */
 #define CREDENTIALS_RETRY_MS 5000
+#define HEADER_WAIT_MS       200
+#define HEADER_WAITS         50
 
 static const char *const document_names[DOCUMENTS] = {"certificates", "gateway", "routes"};
 
@@ -128,7 +130,8 @@ static void report_ingress(struct controller *c, const struct ingress *i,
                            const struct buf *warnings)
 {
     if (i->settings.closed) {
-        cleanup_free char *text = mem_printf("its paths answer 503: %s", i->settings.closed);
+        cleanup_free char *text = mem_printf(
+            "%s: %s", i->canary ? "the canary gets no requests" : "its paths answer 503", i->settings.closed);
         report(c, i->object, "Warning", "Closed", text);
     }
     if (warnings->len)
@@ -150,6 +153,8 @@ static void translate(struct round *r)
         struct ingress *ingress = ingress_new(object, &r->c->global.defaults, &warnings, &err);
         if (!ingress) {
             report(r->c, object, "Warning", "Rejected", error_message(err));
+            if ((ingress = ingress_new_rejected(object, &r->c->global.defaults)))
+                r->ingresses[r->count++] = ingress;
             continue;
         }
         r->ingresses[r->count++] = ingress;
@@ -330,24 +335,54 @@ static void read_global_settings(struct controller *c)
                          &warnings);
     free(c->global_version);
     c->global_version = mem_strdup(version);
+    if (!config && c->options.needs_config_map) {
+        cleanup_free char *why =
+            mem_printf("the ConfigMap %s, which --configmap names, was not found", c->options.config_map);
+        json_map_set_str(c->global.defaults.problems, "configmap", why);
+        json_set_str(c->global.document, "closed", why);
+    }
     if (warnings.len)
         log_warn("Some settings of the ConfigMap could not be applied", "configmap", c->options.config_map,
                  "why", warnings.data);
-    if (warnings.len && config)
-        report(c, config->json, "Warning", "Ignored", warnings.data);
+    if (c->global.defaults.problems->child)
+        log_warn("A setting of the ConfigMap blocks requests", "configmap", c->options.config_map,
+                 "why", c->global.defaults.problems->child->valuestring);
+    free(c->global_warnings);
+    c->global_warnings = mem_strdup(warnings.data);
 }
 
-/* The ConfigMap that a setting names, in its place. */
-static void add_headers(struct controller *c, cJSON *global, const char *setting)
+/* In every round, because this replica may have become the leader since it read them. */
+static void report_global_settings(struct controller *c)
 {
-    const char *key = json_str_or(global, setting, "");
+    cleanup_object struct kube_object *config = informer_get(c->config, c->options.config_map);
+    const char *all = json_str(c->global.document, "closed"),
+               *some = cJSON_GetStringValue(c->global.defaults.problems->child);
+    if (config && c->global_warnings)
+        report(c, config->json, "Warning", "Ignored", c->global_warnings);
+    if (config && some) {
+        cleanup_free char *text = mem_printf(
+            "%s answer 503: %s", all ? "all Ingresses and Gateways" : "the Ingresses that depend on it",
+            all ? all : some);
+        report(c, config->json, "Warning", "Closed", text);
+    }
+}
+
+/* Adds the headers of the ConfigMap that a setting names, as "SETTING-data". False: they cannot be
+ * had, which closes the Ingresses. */
+static bool add_headers(struct controller *c, const char *setting)
+{
+    const char *name = json_str(c->global.document, setting);
+    if (!name)
+        return true;
+    cleanup_free char *key = strchr(name, '/') ? mem_strdup(name) : mem_printf("%s/%s", c->options.ns, name),
+                      *member = mem_printf("%s-data", setting);
     cleanup_error struct error *err = NULL;
-    cJSON *headers =
-        *key && strchr(key, '/') ? credentials_headers_of(c->credentials, key, &err) : NULL;
-    if (*key && !headers && !credentials_awaited(c->credentials))
-        log_warn("A ConfigMap with headers can't be used", "setting", setting, "configmap", key,
-                 "error", error_message(err));
-    json_map_set(global, setting, headers ? headers : cJSON_CreateObject());
+    cJSON *headers = credentials_headers_of(c->credentials, key, &err);
+    cleanup_free char *why =
+        headers ? NULL : mem_printf("ConfigMap key %s: \"%s\" can't be used: %s", setting, key, error_message(err));
+    json_set_str(c->global.defaults.problems, member, why);
+    json_map_set(c->global.document, member, headers ? headers : cJSON_CreateObject());
+    return headers != NULL;
 }
 
 static cJSON *route_document(struct round *r)
@@ -358,8 +393,6 @@ static cJSON *route_document(struct round *r)
         cleanup_free char *fallback = mem_printf("%s/", r->c->options.default_backend);
         json_map_set_str(global, "default-backend", fallback);
     }
-    add_headers(r->c, global, "add-headers");
-    add_headers(r->c, global, "proxy-set-headers");
     json_map_set(routes, "global", global);
     return routes;
 }
@@ -372,6 +405,14 @@ static bool sync_all(struct controller *c, struct error **err)
         forget_posted(c);
     c->posted_to = generation;
     read_global_settings(c);
+    bool has_headers = add_headers(c, "add-headers");
+    has_headers = add_headers(c, "proxy-set-headers") && has_headers;
+    /* The first use of a ConfigMap must not close all Ingresses while ConfigMaps are listed. */
+    if (!has_headers && credentials_awaited(c->credentials) && c->header_waits++ < HEADER_WAITS) {
+        workqueue_add_after(c->queue, SYNC_KEY, HEADER_WAIT_MS);
+        return true;
+    }
+    report_global_settings(c);
     translate(&r);
     bool knew_gateways = gateway_api_synced(c->gateway);
     round_translate_gateways(&r);
@@ -548,6 +589,7 @@ void controller_stop(struct controller *c, int64_t grace_ms)
     credentials_free(c->credentials);
     global_settings_clear(&c->global);
     free(c->global_version);
+    free(c->global_warnings);
     workqueue_free(c->queue);
     span_batch_clear(&c->steps);
     forget_posted(c);

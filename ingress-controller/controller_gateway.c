@@ -88,6 +88,7 @@ void round_translate_gateways(struct round *r)
     r->gateway_input.service = find_service;
     r->gateway_input.certificate = find_certificate;
     r->gateway_input.ctx = c;
+    r->gateway_input.closed = json_str(c->global.document, "closed");
     gateway_translate(&r->gateway_input, &r->gateway);
 }
 

@@ -47,6 +47,8 @@ struct controller {
     cJSON *reported;    /* by Ingress: what its last event was about */
     struct used_objects *used_certificates;
     struct global_settings global;
+    char *global_warnings;           /* or NULL */
+    int header_waits;                /* rounds that were put off until ConfigMaps are listed */
     struct strmap address_deadlines; /* by Gateway whose Service has no address */
     bool relays_tls;      /* ssl-passthrough or a TLSRoute has needed the shared TLS port */
     bool shares_address;  /* Gateways can't have addresses of their own */

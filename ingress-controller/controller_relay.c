@@ -5,10 +5,20 @@
 #include "ingress-controller/controller_internal.h"
 #include "ingress-controller/relay_routes.h"
 
-/* The application behind a host's "/": the oldest Ingress that wants it so has the host. */
-static cJSON *passthrough(const struct round *r)
+static cJSON *ranges_of(const cJSON *settings)
 {
-    cJSON *hosts = cJSON_CreateObject();
+    cJSON *rules = cJSON_CreateObject(), *allow = cJSON_AddArrayToObject(rules, "allow");
+    cJSON_AddItemToArray(allow, json_dup(json_get(settings, "allowlist-source-range")));
+    cJSON_AddItemToArray(allow, json_dup(json_get(settings, "whitelist-source-range")));
+    json_set(rules, "deny", json_dup(json_get(settings, "denylist-source-range")));
+    return rules;
+}
+
+/* The application behind a host's "/": the oldest Ingress that wants it so has the host. */
+static void add_passthrough(const struct round *r, cJSON *document)
+{
+    cJSON *hosts = cJSON_AddObjectToObject(document, "passthrough"),
+          *ranges = cJSON_AddObjectToObject(document, "ranges");
     for (size_t i = 0; i < r->count; i++) {
         const struct ingress *ingress = r->ingresses[i];
         for (size_t n = 0; n < ingress->location_count &&
@@ -19,11 +29,12 @@ static cJSON *passthrough(const struct round *r)
                 json_get(hosts, l->host))
                 continue;
             cleanup_json cJSON *endpoints = backends_copy_endpoints(r->c->backends, l->backend);
-            if (cJSON_IsArray(endpoints))
-                json_map_set(hosts, l->host, json_dup(endpoints));
+            if (!cJSON_IsArray(endpoints))
+                continue;
+            json_map_set(hosts, l->host, json_dup(endpoints));
+            json_map_set(ranges, l->host, ranges_of(ingress->settings.document));
         }
     }
-    return hosts;
 }
 
 static cJSON *gateway_ports(const struct round *r)
@@ -78,7 +89,10 @@ bool round_configure_relay(struct round *r, const cJSON *routes, cJSON *gateway,
 {
     struct controller *c = r->c;
     cleanup_json cJSON *document = cJSON_CreateObject();
-    json_map_set(document, "passthrough", passthrough(r));
+    add_passthrough(r, document);
+    json_set(document, "blocked", json_dup(json_get(c->global.document, "block-cidrs")));
+    json_set(document, "trusted", json_dup(json_get(c->global.document, "proxy-real-ip-cidr")));
+    json_set_str(document, "closed", json_str(c->global.document, "closed"));
     json_map_set(document, "ports", gateway_ports(r));
     if (r->gateway.document)
         add_streams(r, document);

@@ -14,6 +14,7 @@
 #include "common/tls/sha256.h"
 #include "common/tls/tls_verify.h"
 #include "ingress-controller/key_pair.h"
+#include "ingress-controller/revocation_list.h"
 #include "ingress-controller/used_objects.h"
 
 #define USED_SECRETS     "used-secrets"
@@ -133,12 +134,24 @@ static char *read_ca_bundle(const cJSON *config_map, struct error **err)
     return pem && tls_check_bundle(pem, err) ? mem_strdup(pem) : NULL;
 }
 
+static char *read_revoked(const cJSON *secret, struct error **err)
+{
+    cleanup_buf struct buf list = {0};
+    if (!json_get(json_get(secret, "data"), "ca.crl"))
+        return mem_strdup("null");
+    cleanup_json cJSON *serials =
+        decode(secret, "ca.crl", &list, err) ? revocation_list_read(&list, err) : NULL;
+    return serials ? json_text(serials) : NULL;
+}
+
 char *credentials_read(enum credentials_purpose purpose, const cJSON *object, const char *folder,
                        struct error **err)
 {
     cleanup_buf struct buf value = {0};
     if (purpose == CREDENTIALS_CA_BUNDLE)
         return read_ca_bundle(object, err);
+    if (purpose == CREDENTIALS_REVOKED)
+        return read_revoked(object, err);
     if (purpose == CREDENTIALS_AUTHORITY)
         return credentials_authority(object, &value, err) ? buf_take(&value) : NULL;
     if (purpose == CREDENTIALS_HEADERS) {
@@ -186,7 +199,7 @@ static void resolve_reference(const struct lookup *l, struct ingress *i, const c
     cleanup_error struct error *err = NULL;
     cleanup_free char *key = text ? reference(i, text, &err) : NULL;
     const char *value = key ? l->value(l->ctx, purpose, key, &err) : NULL;
-    if (value && purpose == CREDENTIALS_HEADERS)
+    if (value && (purpose == CREDENTIALS_HEADERS || purpose == CREDENTIALS_REVOKED))
         json_map_set(i->settings.document, member, json_parse(value, strlen(value), NULL));
     else if (value)
         json_map_set_str(i->settings.document, member, value);
@@ -219,8 +232,12 @@ void credentials_apply(struct ingress *i, const cJSON *response_headers, credent
         resolve_reference(
             &l, i, "auth-secret",
             type && !strcmp(type, "auth-map") ? CREDENTIALS_USERS_MAP : CREDENTIALS_USERS, "users");
-    if (!verify || strcmp(verify, "off") != 0)
-        resolve_reference(&l, i, "auth-tls-secret", CREDENTIALS_AUTHORITY, "authority");
+    if (!verify || strcmp(verify, "off") != 0) {
+        resolve_reference(&l, i, "auth-tls-secret", CREDENTIALS_REVOKED, "revoked");
+        /* Without its list, the CA must not admit anyone to the host's other paths either. */
+        if (json_get(i->settings.document, "revoked"))
+            resolve_reference(&l, i, "auth-tls-secret", CREDENTIALS_AUTHORITY, "authority");
+    }
     resolve_reference(&l, i, "proxy-ssl-secret", CREDENTIALS_PAIR, "pair");
     if (ingress_setting_flag(&i->settings, "proxy-ssl-verify"))
         resolve_reference(&l, i, "proxy-ssl-secret", CREDENTIALS_AUTHORITY, "backend-authority");
@@ -359,8 +376,8 @@ bool credentials_sweep(struct credentials *c, bool saw_all)
             continue;
         }
         cJSON_DetachItemViaPointer(c->known, k);
-        if (*k->string != CREDENTIALS_AUTHORITY && !is_in_config_map(*k->string) &&
-            !still_named(c, json_str_or(k, "value", "")))
+        if (*k->string != CREDENTIALS_AUTHORITY && *k->string != CREDENTIALS_REVOKED &&
+            !is_in_config_map(*k->string) && !still_named(c, json_str_or(k, "value", "")))
             unlink(json_str_or(k, "value", ""));
         cJSON_Delete(k);
     }

@@ -50,6 +50,7 @@ enum credentials_purpose {
     CREDENTIALS_AUTHORITY = 'a', /* PEM */
     CREDENTIALS_CA_BUNDLE = 'c', /* PEM, from a ConfigMap */
     CREDENTIALS_PAIR = 'p',      /* a file's path; "" if the Secret has only a CA */
+    CREDENTIALS_REVOKED = 'r',   /* JSON: see revocation_list_read(); null without a ca.crl */
     CREDENTIALS_HEADERS = 'h',   /* JSON */
 };
 /* What an object has for a purpose; files are written into the folder. Caller frees; NULL with the

@@ -5,9 +5,10 @@
 
 struct global_settings {
     struct ingress_settings defaults; /* of every Ingress */
-    cJSON *document;                  /* for nginx' Lua: "hsts", "redirect-code", ... */
+    cJSON *document; /* for nginx' Lua: the keys that are no defaults, by their names, and "closed":
+                        why nothing at all may be served */
     /* What nginx reads at its start only: directives for http and for server {}. Made of values
-     * from lists and ranges that are known, never of text as it came. */
+     * from lists and ranges that are known, never of text that was not checked. */
     char *http, *server;
     char *tls_server; /* for server {}, too, while nothing but nginx takes TLS connections */
     bool proxied;     /* connections begin with the PROXY protocol */

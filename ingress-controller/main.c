@@ -20,6 +20,7 @@
 #include "ingress-controller/traffic.h"
 
 #define WORKERS_MAX 64
+#define DEFAULT_CONFIG_MAP "ingress-nginx-controller"
 
 static char *kubeconfig, *controller_class, *ingress_class, *gateway_controller, *publish_service,
     *default_certificate, *config_map, *default_backend, *nginx, *nginx_conf, *run_dir, *offline_dir;
@@ -95,10 +96,11 @@ static bool run_controller(struct error **err)
     const char *ns = getenv("POD_NAMESPACE"), *pod = getenv("POD_NAME");
     if (!ns || !*ns)
         ns = "ingress-nginx";
-    if (!*config_map) {
-        free(config_map);
-        config_map = mem_printf("%s/ingress-nginx-controller", ns);
+    if (!strchr(config_map, '/')) {
+        cleanup_free char *name = config_map;
+        config_map = mem_printf("%s/%s", ns, *name ? name : DEFAULT_CONFIG_MAP);
     }
+    cleanup_free char *optional = mem_printf("%s/" DEFAULT_CONFIG_MAP, ns);
     cleanup_free char *identity = pod && *pod ? mem_strdup(pod) : leader_election_identity();
     struct controller *c = controller_start(
         &(struct controller_options){
@@ -110,6 +112,7 @@ static bool run_controller(struct error **err)
             .publish_service = publish_service,
             .default_certificate = default_certificate,
             .config_map = config_map,
+            .needs_config_map = strcmp(config_map, optional) != 0,
             .default_backend = default_backend,
             .update_status = update_status,
             .ns = ns,

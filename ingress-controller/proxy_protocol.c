@@ -1,9 +1,10 @@
 #include "ingress-controller/proxy_protocol.h"
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include "common/base/address.h"
+#include "common/base/mem.h"
 
 enum { TEXT_MAX = 107 };
 
@@ -50,4 +51,21 @@ bool proxy_protocol_length(const char *bytes, size_t count, size_t *length)
     const char *end = memchr(bytes, '\n', count < TEXT_MAX ? count : TEXT_MAX);
     *length = end ? (size_t)(end + 1 - bytes) : 0;
     return end || count < TEXT_MAX;
+}
+
+void proxy_protocol_source(const char *header, size_t length, struct address *client)
+{
+    enum { COMMAND = 12, FAMILY = 13, ADDRESSES = 16, PROXY = 0x21, INET = 1, INET6 = 2 };
+    if (*header == 'P') {
+        cleanup_free char *line = mem_strndup(header, length);
+        char text[ADDRESS_TEXT_MAX];
+        if (sscanf(line, "PROXY TCP%*1[46] %45s", text) == 1)
+            address_parse(text, client);
+    } else if (length >= ADDRESSES && header[COMMAND] == PROXY) {
+        int family = (uint8_t)header[FAMILY] >> 4;
+        if (family == INET && length >= ADDRESSES + 4)
+            *client = address_from_bytes(AF_INET, header + ADDRESSES);
+        if (family == INET6 && length >= ADDRESSES + 16)
+            *client = address_from_bytes(AF_INET6, header + ADDRESSES);
+    }
 }

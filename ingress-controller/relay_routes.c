@@ -3,6 +3,7 @@
 #include <netdb.h>
 #include <string.h>
 #include "common/base/mem.h"
+#include "common/ingress/annotation_values.h"
 #include "common/json/json.h"
 
 enum { TRIES_MAX = 3 }; /* as ingress-nginx's proxy-next-upstream-tries */
@@ -108,6 +109,17 @@ cJSON *relay_target_of_route(const cJSON *document, const cJSON *route)
         json_set_str(target, "pair.clientCA", json_str(route, "clientCA"));
     }
     return target;
+}
+
+bool relay_admits(const cJSON *document, const char *host, const struct address *client)
+{
+    const cJSON *rules = host ? json_get(json_get(document, "ranges"), host) : NULL, *allowed;
+    cJSON_ArrayForEach (allowed, json_get(rules, "allow"))
+        if (!ingress_ranges_have(allowed, client))
+            return false;
+    return client->family && !json_get(document, "closed") &&
+           !ingress_ranges_have(json_get(document, "blocked"), client) &&
+           !ingress_ranges_have(json_get(rules, "deny"), client);
 }
 
 bool relay_route_has_endpoint(const cJSON *document, const cJSON *route, const cJSON *endpoint)

@@ -2,6 +2,7 @@
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
+#include "common/base/address.h"
 
 /* Gateways' ports in this pod. Behind each, nginx has one for TLS, so that it knows whose
  * certificate is wanted. */
@@ -19,6 +20,9 @@ const cJSON *relay_find_route(const cJSON *document, int port, const char *host)
 cJSON *relay_target_of_endpoints(const cJSON *endpoints, unsigned turn);
 cJSON *relay_target_of_socket(const cJSON *document, const cJSON *socket);
 cJSON *relay_target_of_route(const cJSON *document, const cJSON *route);
+
+/* May this client connect? host: its key in "passthrough", or NULL for a route. */
+bool relay_admits(const cJSON *document, const char *host, const struct address *client);
 
 /* Could a new session of this route still go to the endpoint? */
 bool relay_route_has_endpoint(const cJSON *document, const cJSON *route, const cJSON *endpoint);

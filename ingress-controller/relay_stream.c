@@ -11,6 +11,7 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/http/connection.h"
+#include "common/ingress/annotation_values.h"
 #include "common/json/json.h"
 #include "ingress-controller/client_hello.h"
 #include "ingress-controller/proxy_protocol.h"
@@ -242,8 +243,34 @@ static const cJSON *find_passthrough(const struct relay *r, const char *host)
     return found || !dot ? found : json_get(hosts, wildcard);
 }
 
+static struct address peer_of(const struct stream *s)
+{
+    struct sockaddr_storage peer = {0};
+    if (getpeername(s->client.fd, (struct sockaddr *)&peer, &(socklen_t){sizeof peer}) != 0)
+        return (struct address){0};
+    return address_of_socket(&peer);
+}
+
+/* Drops a PROXY protocol header from a sender that is not trusted with it, and returns 0 then. */
+static size_t check_header(struct relay *r, struct stream *s, size_t length, struct address *client)
+{
+    pthread_mutex_lock(&r->lock);
+    bool is_trusted = ingress_ranges_have(json_get(r->document, "trusted"), client);
+    pthread_mutex_unlock(&r->lock);
+    if (is_trusted) {
+        proxy_protocol_source(s->server.out.data, length, client);
+        return length;
+    }
+    struct buf rest = {0};
+    buf_add(&rest, s->server.out.data + length, s->server.out.len - length);
+    buf_free(&s->server.out);
+    s->server.out = rest;
+    return 0;
+}
+
 /* NULL for nginx. */
-static cJSON *target_for_host(struct relay *r, const struct stream *s, const char *host)
+static cJSON *target_for_host(struct relay *r, const struct stream *s, const char *host,
+                              const struct address *client)
 {
     bool is_shared = s->kind != LISTENER_TLS;
     cJSON *target = NULL;
@@ -254,6 +281,8 @@ static cJSON *target_for_host(struct relay *r, const struct stream *s, const cha
         target = relay_target_of_endpoints(passthrough, ++r->turn);
     else if (route ? !cJSON_IsTrue(route) : !is_shared)
         target = relay_target_of_route(r->document, route);
+    if (target && !relay_admits(r->document, passthrough ? passthrough->string : NULL, client))
+        json_remove(target, "endpoints");
     pthread_mutex_unlock(&r->lock);
     return target;
 }
@@ -292,7 +321,10 @@ static void route_stream(struct relay *r, struct stream *s)
         if ((s->kind == LISTENER_SHARED_TLS_PROXIED && !header) ||
             (hello == CLIENT_HELLO_MORE && start->len < START_MAX))
             return;
-        s->target = target_for_host(r, s, hello == CLIENT_HELLO_WHOLE ? host : "");
+        struct address client = peer_of(s);
+        if (header)
+            header = check_header(r, s, header, &client);
+        s->target = target_for_host(r, s, hello == CLIENT_HELLO_WHOLE ? host : "", &client);
     } else if (s->kind == LISTENER_HTTP) {
         size_t n = start->len < 3 ? start->len : 3;
         bool maybe = !memcmp(start->data, http2, n);
@@ -301,7 +333,7 @@ static void route_stream(struct relay *r, struct stream *s)
         socket_name = maybe ? "http2.sock" : "http.sock";
     }
     struct buf first = {0};
-    if (!s->target && s->kind != LISTENER_SHARED_TLS_PROXIED)
+    if (!s->target && !header)
         proxy_protocol_write(s->client.fd, s->port, &first);
     size_t skip = s->target ? header : 0;
     buf_add(&first, start->data + skip, start->len - skip);
@@ -324,6 +356,9 @@ void stream_open(struct relay *r, const struct relay_listener *l, int fd)
     set_socket_options(fd);
     if (l->kind == LISTENER_TCP) {
         s->target = relay_target_of_route(r->document, relay_find_route(r->document, l->port, ""));
+        struct address client = peer_of(s);
+        if (!relay_admits(r->document, NULL, &client))
+            json_remove(s->target, "endpoints");
     } else if (l->kind == LISTENER_BACKEND) {
         s->target = relay_target_of_socket(r->document, l->backend);
     } else {

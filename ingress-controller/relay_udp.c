@@ -90,6 +90,9 @@ static struct session *ensure_session(struct relay_udp *u, int port, const struc
     struct session *s = strmap_get(&u->sessions, key);
     if (s)
         return s;
+    struct address address = address_of_socket(&client->address);
+    if (!relay_admits(u->document, NULL, &address))
+        return NULL;
     cleanup_json cJSON *target =
         relay_target_of_route(u->document, relay_find_route(u->document, port, ""));
     cJSON *endpoint = cJSON_DetachItemFromArray(json_get(target, "endpoints"), 0);

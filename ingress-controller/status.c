@@ -115,6 +115,8 @@ void status_sync(struct controller *c, struct ingress *const *ingresses, size_t 
         informer_get(c->services, c->options.publish_service);
     cleanup_json cJSON *wanted = status_addresses(service ? service->json : NULL);
     for (size_t i = 0; i < count; i++) {
+        if (ingress_setting_flag(&ingresses[i]->settings, "rejected"))
+            continue;
         const cJSON *object = ingresses[i]->object,
                     *has = json_path(object, "status.loadBalancer.ingress");
         if (has ? json_equal(has, wanted) : cJSON_GetArraySize(wanted) == 0)

@@ -144,7 +144,19 @@ static cJSON *read_list(const char *text, cJSON *(*read)(const char *part))
         cJSON_AddItemToArray(list, value);
         text += all;
     }
-    return list;
+    if (count)
+        return list;
+    cJSON_Delete(list); /* an empty list would restrict nothing */
+    return NULL;
+}
+
+/* The same where blanks separate parts too. */
+static cJSON *read_words(const char *text, cJSON *(*read)(const char *part))
+{
+    cleanup_free char *with_commas = mem_strdup(text);
+    for (char *c = with_commas; (c = strpbrk(c, " \t\r\n"));)
+        *c = ',';
+    return read_list(with_commas, read);
 }
 
 static cJSON *read_name(const char *text)
@@ -170,19 +182,61 @@ static cJSON *read_range(const char *text)
     return range;
 }
 
+int ingress_range_read(const cJSON *range, struct address *first)
+{
+    const char *hex = range->child->valuestring;
+    *first = (struct address){.family = strlen(hex) == 8 ? AF_INET : AF_INET6};
+    for (size_t i = 0; i < address_size(first); i++)
+        first->bytes[i] = (uint8_t)(hex_digit(hex[2 * i]) * 16 + hex_digit(hex[2 * i + 1]));
+    return (int)json_number_int(range->child->next);
+}
+
+bool ingress_ranges_have(const cJSON *ranges, const struct address *address)
+{
+    const cJSON *range;
+    cJSON_ArrayForEach (range, ranges) {
+        struct address first;
+        int bits = ingress_range_read(range, &first);
+        if (first.family == address->family && address_within(address, &first, (uint8_t)bits))
+            return true;
+    }
+    return false;
+}
+
 static cJSON *read_code(const char *text)
 {
     return read_number(&(struct value_form){.least = 400, .most = 599}, text);
 }
 
+bool ingress_origin_wildcard_valid(const char *origin)
+{
+    const char *star = strchr(origin, '*');
+    if (!star || star[1] == '.')
+        return true;
+    return (!star[1] || star[1] == ':') && (star == origin || strchr(":/", star[-1]));
+}
+
 /* Many write a slash behind it, which no client does. */
 static cJSON *read_origin(const char *text)
 {
-    size_t n = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.:/*");
-    if (text[n])
-        return NULL;
+    size_t n =
+        strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/*[]");
     cleanup_free char *origin = mem_strndup(text, text[n - 1] == '/' ? n - 1 : n);
-    return cJSON_CreateString(origin);
+    bool valid = !text[n] && ingress_origin_wildcard_valid(origin) &&
+                 (strstr(origin, "://") || one_of(origin, "*,null"));
+    return valid ? cJSON_CreateString(origin) : NULL;
+}
+
+cJSON *annotation_valid_origins(const char *text)
+{
+    cJSON *valid = cJSON_CreateArray();
+    cleanup_free char *copy = mem_strdup(text);
+    for (char *part, *rest = copy; (part = strsep(&rest, ","));) {
+        cleanup_json cJSON *one = read_list(part, read_origin);
+        if (one && cJSON_GetArraySize(valid) < LIST_MAX)
+            json_append_str(valid, one->child->valuestring);
+    }
+    return valid;
 }
 
 static cJSON *read_url(const char *text)
@@ -230,6 +284,15 @@ static cJSON *read_pattern(const char *text)
     return !expression || ingress_regex_valid(expression, NULL) ? cJSON_CreateString(text) : NULL;
 }
 
+static cJSON *read_quoted_pattern(const char *text)
+{
+    size_t n = strlen(text);
+    if (!strchr("\"'", *text))
+        return read_pattern(text);
+    cleanup_free char *inner = n > 2 && text[n - 1] == *text ? mem_strndup(text + 1, n - 2) : NULL;
+    return inner ? read_pattern(inner) : NULL;
+}
+
 /* The next word as nginx' configuration has them: quotes keep blanks in it. NULL: there is none, or
  * a quote that never ends. */
 static char *next_word(const char **text)
@@ -274,6 +337,19 @@ static cJSON *read_reference(const char *text)
                : NULL;
 }
 
+/* A curve that is not known is left out, which allows less. */
+static cJSON *read_curves(const char *text)
+{
+    cleanup_free char *copy = mem_strdup(text);
+    cleanup_buf struct buf known = {0};
+    for (char *name, *rest = copy; (name = strsep(&rest, ":, "));)
+        if (one_of(name, "X25519,X448,prime256v1,secp384r1,secp521r1") &&
+            !strstr(buf_str(&known), name))
+            buf_printf(&known, "%s%s", known.len ? ":" : "", name);
+    return known.len || same_text(text, "auto") ? cJSON_CreateString(known.len ? known.data : text)
+                                                : NULL;
+}
+
 static cJSON *read_protocol(const char *text)
 {
     return read_choice("SSLv2,SSLv3,TLSv1,TLSv1.1,TLSv1.2,TLSv1.3", text);
@@ -281,10 +357,7 @@ static cJSON *read_protocol(const char *text)
 
 static cJSON *read_protocols(const char *text)
 {
-    cleanup_free char *with_commas = mem_strdup(text);
-    for (char *c = with_commas; (c = strpbrk(c, " \t\r\n"));)
-        *c = ',';
-    cJSON *list = read_list(with_commas, read_protocol);
+    cJSON *list = read_words(text, read_protocol);
     if (json_has_str(list, "TLSv1.2") || json_has_str(list, "TLSv1.3"))
         return list;
     cJSON_Delete(list);
@@ -311,7 +384,7 @@ cJSON *annotation_value(const struct value_form *form, const char *text)
     case VALUE_NAMES:
         return read_list(text, read_name);
     case VALUE_RANGES:
-        return read_list(text, read_range);
+        return read_words(text, read_range);
     case VALUE_CODES:
         return read_list(text, read_code);
     case VALUE_ORIGINS:
@@ -330,10 +403,14 @@ cJSON *annotation_value(const struct value_form *form, const char *text)
         return ingress_path_valid(text) ? cJSON_CreateString(text) : NULL;
     case VALUE_PATTERN:
         return read_pattern(text);
+    case VALUE_PATTERNS:
+        return read_list(text, read_quoted_pattern);
     case VALUE_REPLACEMENT:
         return read_replacement(text);
     case VALUE_CIPHERS:
         return cipher_list_read(text);
+    case VALUE_CURVES:
+        return read_curves(text);
     case VALUE_PROTOCOLS:
         return read_protocols(text);
     case VALUE_REFERENCE:
@@ -360,8 +437,10 @@ const char *value_form_text(const struct value_form *form, char *out, size_t siz
         [VALUE_REGEX] = "a regular expression",
         [VALUE_PATH] = "a path",
         [VALUE_PATTERN] = "text, or ~ and a regular expression",
+        [VALUE_PATTERNS] = "a list of texts, or of ~ and a regular expression",
         [VALUE_REPLACEMENT] = "text or an expression, and what takes its place",
         [VALUE_CIPHERS] = "an OpenSSL cipher list with a usual suite of TLS 1.2",
+        [VALUE_CURVES] = "a list with X25519, X448, prime256v1, secp384r1 or secp521r1",
         [VALUE_PROTOCOLS] = "a list of TLS versions with TLSv1.2 or TLSv1.3",
         [VALUE_REFERENCE] = "the name of an object, or namespace/name",
     };

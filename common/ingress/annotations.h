@@ -11,20 +11,24 @@ struct ingress_settings {
     /* What nginx' Lua gets: a member for each annotation that is set, by its name, as
      * annotation_value() makes it. */
     cJSON *document;
+    cJSON *problems; /* see setting_results */
+    bool protects;   /* it asks for an access rule, whether or not that can be enforced */
     char *closed;   /* why nothing may be served: a rule of access that is not understood; NULL: all
                        is well */
     bool use_regex; /* also when a rewrite has $1 to $9 */
 };
-/* defaults: those of all Ingresses, or NULL. What is wrong or unknown is told in warnings, a line
- * each, and has no effect, but for two kinds: a rule of access closes the Ingress, and
- * configuration (…-snippet) or a rewrite that is no path refuse it: false. */
+/* The member of `problems` that closes only Ingresses with rules about the client's address. */
+#define INGRESS_CLIENT_ADDRESS "client-address"
+
+/* defaults: those of all Ingresses, or NULL. A mistake gives a line in warnings or closes the
+ * Ingress, as setting.h says. Configuration (…-snippet) or a rewrite that is no path refuses it:
+ * false. `out` is filled in either way. */
 bool ingress_settings_read(const cJSON *ingress, const struct ingress_settings *defaults,
                            struct ingress_settings *out, struct buf *warnings, struct error **err);
-/* The settings among the members of the ConfigMap's data. What isn't one of them is left to the
- * caller: see ingress_setting_known. */
-void ingress_settings_read_global(const cJSON *data, struct ingress_settings *out,
-                                  struct buf *warnings);
-bool ingress_setting_known(const char *name);
+/* The annotation whose default a key of the ConfigMap sets, or (similar) may have been meant to. */
+const struct setting *ingress_setting_of_key(const char *key, bool similar);
+/* An access rule among the annotations of `other` that `s` lacks or has otherwise, or NULL. */
+const char *ingress_settings_lacking(const struct ingress_settings *s, const cJSON *other);
 /* The first reason is kept. */
 void ingress_settings_close(struct ingress_settings *s, const char *why);
 void ingress_settings_clear(struct ingress_settings *s);

@@ -242,8 +242,8 @@ static void gateway_status(struct translation *t, const struct gateway *g)
         add_condition(conditions, g->object, "Accepted", serving > 0,
                       serving == g->count ? "Accepted" : "ListenersNotValid",
                       serving == g->count ? "" : "some listeners are not valid");
-    if (g->address_unsupported || !serving)
-        add_condition(conditions, g->object, "Programmed", false, "Invalid", "");
+    if (g->address_unsupported || !serving || t->in->closed)
+        add_condition(conditions, g->object, "Programmed", false, "Invalid", t->in->closed);
     else if (!usable)
         add_condition(conditions, g->object, "Programmed", false, "AddressNotUsable",
                       "one free address of the load balancers' range can be chosen");

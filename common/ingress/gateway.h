@@ -37,6 +37,7 @@ struct gateway_input {
      * no policies, and the CAs of listeners are taken to exist. */
     const char *(*ca_bundle)(void *ctx, bool is_secret, const char *key, struct error **err);
     void *ctx;
+    const char *closed; /* why the controller serves nothing at all, or NULL */
 };
 struct gateway_status {
     const cJSON *object;  /* borrowed from the input */

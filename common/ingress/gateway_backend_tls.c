@@ -6,6 +6,7 @@
 #include "common/ingress/gateway_internal.h"
 #include "common/ingress/model.h"
 #include "common/ingress/names.h"
+#include "common/ingress/setting.h"
 #include "common/json/json.h"
 
 enum { ANCESTORS_MAX = 16 }; /* the API's limit */
@@ -90,7 +91,9 @@ static cJSON *read_validation(const struct gateway_input *in, struct policy *p)
     cJSON_ArrayForEach (ref, json_get(validation, "caCertificateRefs"))
         add_ca(in, p, ref, &bundle);
     cJSON *settings = cJSON_CreateObject();
-    if (!*hostname || *hostname == '*' || !ingress_host_valid(hostname)) {
+    if (cJSON_GetArraySize(json_path(p->object, "spec.options"))) {
+        deny(&p->accepted, "Invalid", mem_strdup("options are not supported"));
+    } else if (!*hostname || *hostname == '*' || !ingress_host_valid(hostname)) {
         deny(&p->accepted, "Invalid", mem_strdup("the hostname is not a DNS name"));
     } else if (*well_known && !same_text(well_known, "System")) {
         deny(&p->accepted, "Invalid", mem_strdup("wellKnownCACertificates must be System"));
@@ -106,16 +109,26 @@ static cJSON *read_validation(const struct gateway_input *in, struct policy *p)
     return settings;
 }
 
-/* winners: "namespace/service/port name", with an empty name for all ports -> struct policy. */
+static bool has_port_named(const cJSON *service, const char *name)
+{
+    const cJSON *port = model_service_port(service, name);
+    return port && (!*name || same_text(json_str_or(port, "name", ""), name));
+}
+
+/* winners: "namespace/service/port name" -> struct policy. The name is empty for all ports, and "?"
+ * for one that the Service does not have. */
 static void claim_target(const struct translation *t, struct policy *p, const cJSON *ref,
                          struct strmap *winners)
 {
     const char *section = json_str_or(ref, "sectionName", "");
     cleanup_free char *key = mem_printf("%s/%s", p->ns, json_str_or(ref, "name", ""));
     const struct service_use *use = strmap_get(&t->service_uses, key);
-    if (!use || *json_str_or(ref, "group", "") ||
-        !same_text(json_str_or(ref, "kind", ""), "Service"))
+    const char *group = json_str_or(ref, "group", ""), *kind = json_str_or(ref, "kind", "");
+    if (!use || strchr(group, '.') || setting_name_distance(kind, "Service") > 2)
         return;
+    if (*group || !same_text(kind, "Service"))
+        deny(&p->accepted, "Invalid",
+             mem_strdup("a target must have the group \"\" and the kind Service"));
     STRMAP_EACH (gateway, &use->gateways)
         strmap_put(&p->gateways, gateway->key, gateway->value);
     cleanup_free char *target = mem_printf("%s/%s", key, section);
@@ -127,11 +140,14 @@ static void claim_target(const struct translation *t, struct policy *p, const cJ
              mem_printf("the policy \"%s\" has the same target",
                         json_str_or(winner->object, "metadata.name", "")));
     cleanup_object struct kube_object *service = t->in->service(t->in->ctx, key);
-    if (!service || !model_service_port(service->json, section))
+    if (!service || !has_port_named(service->json, section)) {
         deny(&p->accepted, "TargetNotFound",
              mem_printf("Service \"%s\" has no port \"%.253s\"", key, section));
-    else if (same_text(json_str_or(service->json, "spec.type", ""), "ExternalName"))
+        cleanup_free char *unknown_port = mem_printf("%s/?", key);
+        strmap_put(winners, unknown_port, p);
+    } else if (same_text(json_str_or(service->json, "spec.type", ""), "ExternalName")) {
         deny(&p->accepted, "Invalid", mem_strdup("ExternalName Services are not supported"));
+    }
 }
 
 static void add_verdict(cJSON *conditions, const struct policy *p, const char *type,
@@ -175,7 +191,7 @@ static void secure_backends(struct translation *t, const char *key, const struct
                             const struct strmap *winners)
 {
     cleanup_object struct kube_object *service = t->in->service(t->in->ctx, key);
-    cleanup_free char *all_ports = mem_printf("%s/", key);
+    cleanup_free char *all_ports = mem_printf("%s/", key), *unknown_port = mem_printf("%s/?", key);
     STRMAP_EACH (backend, &use->backends) {
         const cJSON *port =
             model_service_port(service ? service->json : NULL, backend->key + strlen(all_ports));
@@ -184,6 +200,8 @@ static void secure_backends(struct translation *t, const char *key, const struct
             strmap_get(winners, strmap_has(winners, one_port) ? one_port : all_ports);
         if (p)
             cJSON_AddItemToObject(t->out->backend_tls, backend->key, json_dup(p->settings));
+        else if (strmap_has(winners, unknown_port)) /* it may have been meant for this one */
+            cJSON_AddObjectToObject(t->out->backend_tls, backend->key);
     }
 }
 

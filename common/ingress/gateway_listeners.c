@@ -22,8 +22,8 @@ static const struct {
 
 bool listener_serves(const struct listener *l)
 {
-    return !l->of->refused && !l->unaccepted && !l->conflict && !l->closed &&
-           (!l->terminates_tls || l->secret);
+    return !l->of->refused && !l->of->address_unsupported && !l->unaccepted && !l->conflict &&
+           !l->closed && (!l->terminates_tls || l->secret);
 }
 
 bool listener_serves_http(const struct listener *l)

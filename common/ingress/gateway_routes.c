@@ -1,7 +1,7 @@
 /* Routes: which listeners they attach to, at which hosts, and what their statuses say. A route
  * is attached while its status for that parent is made, and leaves one entry for each listener,
- * host and match, which gateway.c sorts. An invalid rule is dropped alone; the others are
- * served. */
+ * host and match, which gateway.c sorts. An invalid rule answers 500, or is dropped if its
+ * matches are invalid; the others are served. */
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
@@ -91,7 +91,12 @@ static void read_rules(struct route *r)
         if ((r->kind == ROUTE_GRPC ? grpc_rule_read : http_rule_read)(
                 rule, r->ns, &lookup, &r->rules->rules[r->rules->count], &err)) {
             r->rules->count++;
-        } else if (r->dropped++ == 0) {
+            continue;
+        }
+        if (is_served_by_nginx(r) &&
+            http_rule_read_broken(rule, r->kind == ROUTE_GRPC, &r->rules->rules[r->rules->count]))
+            r->rules->count++;
+        if (r->dropped++ == 0) {
             r->dropped_why = err;
             err = NULL;
         }
@@ -239,10 +244,7 @@ static const char *attach(struct route *r, const struct gateway *g, const cJSON 
         *message = mem_printf("hostname \"%.260s\" is not a DNS name", r->bad_host);
         return "UnsupportedValue";
     }
-    if (r->all && r->dropped == r->all) {
-        *message = mem_strdup(error_message(r->dropped_why));
-        return "UnsupportedValue";
-    }
+    bool is_invalid = r->all && r->dropped == r->all;
     for (size_t i = 0; i < g->count; i++) {
         struct listener *l = &g->listeners[i];
         if ((section && strcmp(section, l->name)) || (port && port != l->port))
@@ -254,9 +256,13 @@ static const char *attach(struct route *r, const struct gateway *g, const cJSON 
         if (l->unaccepted || l->conflict || !attach_to(r, l))
             continue;
         attached = true;
-        l->attached++;
+        l->attached += !is_invalid;
         if (is_served_by_nginx(r) || l->terminates_tls)
             use_backends(r, l);
+    }
+    if (is_invalid) {
+        *message = mem_strdup(error_message(r->dropped_why));
+        return "UnsupportedValue";
     }
     if (attached)
         return NULL;

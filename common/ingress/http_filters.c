@@ -1,5 +1,5 @@
 /* Filters of an HTTPRoute's rule, or of one of its backends, checked and turned into data for
- * nginx' Lua; references to backends are resolved here too. An invalid or unknown filter drops the
+ * nginx' Lua; references to backends are resolved here too. An invalid or unknown filter spoils the
  * whole rule. A reference that cannot be resolved does not: the condition ResolvedRefs reports
  * it. */
 #include <stdlib.h>
@@ -215,7 +215,8 @@ static bool read_cors(const cJSON *filter, cJSON *out, struct error **err)
     int64_t age = json_int(filter, "maxAge", 5);
     cJSON_ArrayForEach (e, json_get(filter, "allowOrigins")) {
         const char *origin = cJSON_IsString(e) ? e->valuestring : "";
-        if (!*origin || !http_text_valid(origin) || strchr(origin, ' '))
+        if (!*origin || !http_text_valid(origin) || strchr(origin, ' ') ||
+            !ingress_origin_wildcard_valid(origin))
             return http_rule_refuse(err, "an origin", origin);
         cJSON_AddItemToArray(origins, cJSON_CreateString(origin));
     }

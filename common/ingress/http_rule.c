@@ -203,6 +203,16 @@ bool http_rule_read(const cJSON *rule, const char *ns, const struct http_rule_lo
     return false;
 }
 
+bool http_rule_read_broken(const cJSON *rule, bool is_grpc, struct http_rule *out)
+{
+    cleanup_json cJSON *bare = cJSON_CreateObject();
+    json_set(bare, "matches", json_dup(json_get(rule, "matches")));
+    if (!(is_grpc ? grpc_rule_read : http_rule_read)(bare, "", NULL, out, NULL))
+        return false;
+    json_set_bool(out->document, "broken", true);
+    return true;
+}
+
 void http_rule_clear(struct http_rule *r)
 {
     cJSON_Delete(r->document);

@@ -32,7 +32,10 @@ struct http_rule {
 /* False: something in it is wrong or not supported, and the rule is not served. */
 bool http_rule_read(const cJSON *rule, const char *ns, const struct http_rule_lookup *lookup,
                     struct http_rule *out, struct error **err);
-/* The same for a GRPCRoute. The document also has "grpc": true. */
+/* For a rule that could not be read: one with its matches that answers 500, so that its requests do
+ * not reach a less specific rule without its filters. False if the matches are invalid. */
+bool http_rule_read_broken(const cJSON *rule, bool is_grpc, struct http_rule *out);
+/* http_rule_read() for a GRPCRoute. The document also has "grpc": true. */
 bool grpc_rule_read(const cJSON *rule, const char *ns, const struct http_rule_lookup *lookup,
                     struct http_rule *out, struct error **err);
 void http_rule_clear(struct http_rule *r);

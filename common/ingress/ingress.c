@@ -56,6 +56,14 @@ static struct ingress_location *add_location(struct ingress *i, const char *host
     return l;
 }
 
+static void free_location(struct ingress_location *l)
+{
+    free(l->host);
+    free(l->path);
+    free(l->expression);
+    free(l->backend);
+}
+
 static bool add_default(struct ingress *i, const char *host, const cJSON *backend,
                         struct error **err)
 {
@@ -345,16 +353,66 @@ struct ingress *ingress_new(const cJSON *object, const struct ingress_settings *
     return i;
 }
 
+/* An invalid path is held from where it begins. */
+static void hold_path(struct ingress *i, const char *host, const cJSON *p)
+{
+    const char *path = json_str_or(p, "path", "/");
+    cleanup_json cJSON *valid = json_dup(p);
+    json_set_str(valid, "backend.service.name", "rejected");
+    json_set_str(valid, "backend.service.port.name", "none");
+    json_remove(valid, "backend.resource");
+    size_t count = i->location_count, plain = 0;
+    if (add_path(i, host, valid, NULL))
+        return;
+    while (path[plain] > ' ' && path[plain] <= '~' && !strchr(REGEX_SIGNS "\"'`{}<>;", path[plain]))
+        plain++;
+    cleanup_free char *start = mem_strndup(path, plain);
+    while (i->location_count > count)
+        free_location(&i->locations[--i->location_count]);
+    json_set_str(valid, "path", start);
+    json_set_str(valid, "pathType", "Prefix");
+    add_path(i, host, valid, NULL);
+}
+
+struct ingress *ingress_new_rejected(const cJSON *object, const struct ingress_settings *defaults)
+{
+    struct ingress *i = mem_alloc(sizeof(*i));
+    cleanup_buf struct buf warnings = {0};
+    const cJSON *rule, *p;
+    i->object = object;
+    i->key = mem_printf("%s/%s", json_str_or(object, "metadata.namespace", ""),
+                        json_str_or(object, "metadata.name", ""));
+    ingress_settings_read(object, defaults, &i->settings, &warnings, NULL);
+    if (!i->settings.protects || ingress_setting_flag(&i->settings, "canary") ||
+        json_get(i->settings.problems, "canary")) {
+        ingress_free(i);
+        return NULL;
+    }
+    i->settings.use_regex |= json_get(i->settings.problems, "use-regex") ||
+                             json_get(i->settings.problems, "rewrite-target");
+    ingress_settings_close(&i->settings, "it is rejected");
+    json_set_bool(i->settings.document, "rejected", true);
+    json_remove(i->settings.document, "app-root");
+    json_remove(i->settings.document, "from-to-www-redirect");
+    cJSON_ArrayForEach(rule, json_path(object, "spec.rules"))
+    {
+        const char *host = json_str_or(rule, "host", "");
+        cJSON_ArrayForEach(p, json_path(rule, "http.paths"))
+        {
+            if (ingress_host_valid(host) && cJSON_IsObject(p))
+                hold_path(i, host, p);
+        }
+    }
+    add_aliases(i, &warnings);
+    return i;
+}
+
 void ingress_free(struct ingress *i)
 {
     if (!i)
         return;
-    for (size_t n = 0; n < i->location_count; n++) {
-        free(i->locations[n].host);
-        free(i->locations[n].path);
-        free(i->locations[n].expression);
-        free(i->locations[n].backend);
-    }
+    for (size_t n = 0; n < i->location_count; n++)
+        free_location(&i->locations[n]);
     for (size_t n = 0; n < i->tls_count; n++) {
         free(i->tls[n].host);
         free(i->tls[n].secret);

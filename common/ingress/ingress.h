@@ -53,6 +53,9 @@ struct ingress {
  * defaults: see ingress_settings_read(). */
 struct ingress *ingress_new(const cJSON *object, const struct ingress_settings *defaults,
                             struct buf *warnings, struct error **err);
+/* For an object that ingress_new() refuses: an Ingress whose paths answer 404, so that no other one
+ * serves them without its access rules. NULL if it has none. */
+struct ingress *ingress_new_rejected(const cJSON *object, const struct ingress_settings *defaults);
 void ingress_free(struct ingress *i);
 /* Says so where nothing has the pages that the Ingress wants instead of an application's errors.
  * others: somebody has pages for all Ingresses. */

@@ -14,7 +14,9 @@
 static int compare_ages(const void *a, const void *b)
 {
     const struct ingress *x = *(struct ingress *const *)a, *y = *(struct ingress *const *)b;
-    int c = strcmp(json_str_or(x->object, "metadata.creationTimestamp", ""),
+    int c = ingress_setting_flag(&x->settings, "rejected") - ingress_setting_flag(&y->settings, "rejected");
+    if (!c)
+        c = strcmp(json_str_or(x->object, "metadata.creationTimestamp", ""),
                    json_str_or(y->object, "metadata.creationTimestamp", ""));
     return c ? c : strcmp(x->key, y->key);
 }
@@ -156,6 +158,14 @@ static void report(const struct merge *m, const struct ingress_location *l,
                    const struct ingress *holder)
 {
     cleanup_free char *what = mem_printf("%s%s", l->host, l->path);
+    if (m->conflict && !ingress_setting_flag(&l->of->settings, "rejected"))
+        m->conflict(m->ctx, l->of, what, holder);
+}
+
+static void report_rule(const struct merge *m, const struct ingress_location *l, const char *how,
+                        const char *rule, const struct ingress *holder)
+{
+    cleanup_free char *what = mem_printf("%s%s %s %s", l->host, l->path, how, rule);
     if (m->conflict)
         m->conflict(m->ctx, l->of, what, holder);
 }
@@ -205,6 +215,25 @@ static cJSON *server_json(struct ordered *of_host, size_t count)
     return server;
 }
 
+/* A handshake has one CA and one depth, so a path that wants others than its host's is closed. */
+static void check_client_rules(const struct merge *m, size_t first, size_t end, int64_t number)
+{
+    const struct ingress *holder = NULL;
+    for (size_t i = first; i < end; i++)
+        if ((int64_t)m->served[i].number == number)
+            holder = m->served[i].location->of;
+    for (size_t i = first; holder && i < end; i++) {
+        const struct ingress_location *l = m->served[i].location;
+        const cJSON *own = l->of->settings.document, *of_host = holder->settings.document;
+        if (l->kind == PATH_HOST || !json_get(own, "authority") ||
+            (json_equal_at(own, of_host, "authority") &&
+             json_int(own, "auth-tls-verify-depth", 1) >= json_int(of_host, "auth-tls-verify-depth", 1)))
+            continue;
+        json_set_bool(m->served[i].json, "closed", true);
+        report_rule(m, l, "with another", "client CA or depth", holder);
+    }
+}
+
 static void add_servers(struct merge *m, cJSON *servers, const char *const *tls, size_t tls_count)
 {
     for (size_t first = 0, end = 0; first < m->count; first = end) {
@@ -212,6 +241,7 @@ static void add_servers(struct merge *m, cJSON *servers, const char *const *tls,
         while (end < m->count && !strcmp(m->served[end].location->host, host))
             end++;
         cJSON *server = server_json(m->served + first, end - first);
+        check_client_rules(m, first, end, json_int(server, "client", 0));
         json_set_bool(server, "tls", has_tls(tls, tls_count, host));
         cJSON_AddItemToObject(servers, host, server);
     }
@@ -234,14 +264,22 @@ static cJSON *find_served(const struct merge *m, const struct ingress_location *
     }
 }
 
-/* Without an Ingress beside it a canary has nothing to take a share of. */
-static void add_canary(const struct merge *m, const struct ingress_location *l, size_t number)
+/* Without an Ingress beside it a canary has nothing to take a share of. Requests pass only that
+ * one's access rules, so a canary that wants others gets none. */
+static void add_canary(const struct merge *m, struct ingress *const *ingresses,
+                       const struct ingress_location *l, size_t number)
 {
     cJSON *location = find_served(m, l, l->host);
     if (!location) {
         report(m, l, NULL);
         return;
     }
+    const struct ingress *holder = ingresses[json_int(location, "of", 1) - 1];
+    const char *lacking = ingress_settings_lacking(&holder->settings, l->of->object);
+    if (lacking)
+        report_rule(m, l, "without this canary's", lacking, holder);
+    if (lacking || l->of->settings.closed)
+        return;
     cJSON *canary = cJSON_CreateObject();
     json_map_set_str(canary, "backend", l->backend);
     json_set_int(canary, "of", (int64_t)number);
@@ -281,7 +319,7 @@ cJSON *model_routes(struct ingress *const *ingresses, size_t count, model_confli
     for (size_t i = 0; i < count; i++) {
         for (size_t j = 0; j < ingresses[i]->location_count; j++) {
             if (ingresses[i]->canary)
-                add_canary(&m, &ingresses[i]->locations[j], i + 1);
+                add_canary(&m, ingresses, &ingresses[i]->locations[j], i + 1);
             add_redirect(redirects, servers, &ingresses[i]->locations[j]);
         }
     }

@@ -7,7 +7,7 @@
  * other Ingress has what it would take a share of. */
 typedef void model_conflict(void *ctx, const struct ingress *i, const char *what,
                             const struct ingress *holder);
-/* Sorts by age: the older one keeps what two want. */
+/* Sorts by age: the older one keeps what two want. Rejected ones come last. */
 void model_sort(struct ingress **ingresses, size_t count);
 /* {"servers": {HOST: {"tls": bool, "locations": [...], "client": number}}, "ingresses": [...],
  * "redirects": {HOST: HOST}}: locations in the order in which they are tried, each with the number

@@ -37,7 +37,44 @@ function access.address_allowed(settings)
     if settings.deny and within(address, settings.deny) then
         return false
     end
-    return not settings.allow or within(address, settings.allow)
+    return (not settings.allow or within(address, settings.allow)) and (not settings.allow_too or within(address, settings.allow_too))
+end
+
+-- As nginx's map: a whole text in any case, or "~" or "~*" and an expression. One that runs away counts as a match.
+local function matches_any(value, patterns)
+    for _, pattern in ipairs(patterns) do
+        local mark, expression = string.match(pattern, "^(~%*?)(.*)$")
+        if mark then
+            local found, _, err = ngx.re.find(value, expression, mark == "~*" and "ijo" or "jo")
+            if found or err then
+                return true
+            end
+        elseif string.lower(value) == string.lower(pattern) then
+            return true
+        end
+    end
+    return false
+end
+
+-- Does the ConfigMap refuse this request, whatever it is for?
+function access.blocked(global)
+    local var, agents, referers = ngx.var, global["block-user-agents"], global["block-referers"]
+    return (global.blocked and within(var.binary_remote_addr, global.blocked)) or
+        (agents and matches_any(var.http_user_agent or "", agents)) or (referers and matches_any(var.http_referer or "", referers))
+end
+
+-- The annotation ssl-ciphers. As in nginx, it does not apply to TLS 1.3.
+function access.cipher_allowed(settings)
+    local suites, var = settings["ssl-ciphers"], ngx.var
+    if not suites or var.scheme ~= "https" or var.ssl_protocol == "TLSv1.3" then
+        return true
+    end
+    for _, suite in ipairs(suites) do
+        if suite == var.ssl_cipher then
+            return true
+        end
+    end
+    return false
 end
 
 -- One more request of a client that may have `rate` a second and `burst` at once; false: too many. nginx' limit_req counts the same way.

@@ -133,6 +133,9 @@ function answer.headers()
     if settings and settings.affinity and request.endpoint then
         require("balancer").bind(request)
     end
+    for _, name in ipairs(request.hidden or {}) do
+        ngx.header[name] = nil
+    end
     add_all(request.headers)
     add_all(settings and settings.headers)
     if request.auth then

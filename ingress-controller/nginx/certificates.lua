@@ -47,6 +47,8 @@ function certificates.present()
     local name = string.lower(ssl.server_name() or "")
     if own then
         require("clients").ask(require("gateway").own_client_rule(ssl.server_port(), name))
+    elseif require("router").rejects_handshake(name) then
+        return ngx.exit(ngx.ERROR)
     else
         require("clients").ask(require("router").client_rule(name))
     end

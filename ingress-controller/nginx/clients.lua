@@ -60,11 +60,12 @@ function clients.rule_of_ingress(settings)
     if not secret or mode == "off" then
         return nil
     end
+    local revoked = type(settings.revoked) == "table" and settings.revoked
     return {
         source = "Secret " .. string.match(settings.ingress, "^[^/]*/") .. string.match(secret, "[^/]*$") .. " ",
         authority = settings.authority,
-        revoked = settings.revoked,
-        depth = settings.revoked and 0 or settings["auth-tls-verify-depth"] or 1, -- the list says nothing about intermediate CAs
+        revoked = revoked,
+        depth = revoked and 0 or settings["auth-tls-verify-depth"] or 1, -- the list says nothing about intermediate CAs
         optional = mode ~= "on",
         accepts_invalid = mode == "optional_no_ca",
         subject = settings["auth-tls-match-cn"],

@@ -44,8 +44,8 @@ function error_pages.mark()
     end
 end
 
--- Asks `pages` for the page of a status. backend: "namespace/service/port" that failed, or nil.
-function error_pages.show(status, request, pages, backend)
+-- Prepares to ask `pages` for the page of a status, and returns the location that does. backend: "namespace/service/port" that failed, or nil.
+function error_pages.prepare(status, request, pages, backend)
     local var, set = ngx.var, ngx.req.set_header
     local settings = request.settings or {}
     local ns, service, port = string.match(backend or "", "^([^/]*)/([^/]*)/(.*)$")
@@ -60,13 +60,13 @@ function error_pages.show(status, request, pages, backend)
     var.ingress_backend, var.ingress_server, var.ingress_scheme = pages, require("balancer").server_of(pages), "http"
     var.ingress_timeouts, var.ingress_uri = "5000,60000,60000", "/"
     var.ingress_secured = ""
-    return ngx.exec("@body_any")
+    return "@body_any"
 end
 
 -- The first turn after a marked answer.
 function error_pages.replace()
     local request = requests.get()
-    return error_pages.show(tonumber(ngx.var.upstream_http_x_ingress_status), request, request.pages, ngx.var.ingress_backend)
+    return ngx.exec(error_pages.prepare(tonumber(ngx.var.upstream_http_x_ingress_status), request, request.pages, ngx.var.ingress_backend))
 end
 
 return error_pages

@@ -317,11 +317,16 @@ function gateway.own_client_rule(nginx_port, host)
     return own and (document.clients[own.clients] or client_rule(document, own.listeners, host))
 end
 
+-- The namespace whose routes serve this host with HTTPS at the shared address, or nil.
+function gateway.shared_owner(host)
+    local scheme = state.get("gateway", build).shared.https
+    return scheme and each_host(scheme.owners or {}, host)()
+end
+
 -- For a handshake at the shared address. The second result: does a route name exactly this host?
 function gateway.shared_client_rule(host)
     local document = state.get("gateway", build)
-    local scheme = next(document.clients) and document.shared.https
-    local owner = scheme and each_host(scheme.owners or {}, host)()
+    local scheme, owner = document.shared.https, next(document.clients) and gateway.shared_owner(host)
     return owner and client_rule(document, scheme.spaces[owner], host), owner and scheme.exact and scheme.exact[host]
 end
 

@@ -18,6 +18,7 @@ local DEFAULT_BODY_SIZE = 1048576
 
 local function prepare_settings(settings)
     settings.allow = access.compile_ranges(settings["allowlist-source-range"] or settings["whitelist-source-range"])
+    settings.allow_too = settings["allowlist-source-range"] and access.compile_ranges(settings["whitelist-source-range"])
     settings.client = clients.rule_of_ingress(settings)
     settings.deny = access.compile_ranges(settings["denylist-source-range"])
     settings.unlimited = access.compile_ranges(settings["limit-allowlist"] or settings["limit-whitelist"])
@@ -40,8 +41,9 @@ end
 
 -- "a, b": does a location's path begin with one of them?
 local function listed(path, list)
-    for prefix in string.gmatch(list or "", "[^%s,]+") do
-        if sub(path, 1, #prefix) == prefix then
+    for item in string.gmatch(list or "", "[^,]+") do
+        local prefix = string.match(item, "^%s*(.-)%s*$")
+        if prefix ~= "" and sub(path, 1, #prefix) == prefix then
             return true
         end
     end
@@ -83,6 +85,7 @@ local function build(document)
             root.redirects = host ~= "" and (root.redirect or root.settings["temporal-redirect"] or root.settings["permanent-redirect"])
         end
     end
+    global.closed = global.closed or not document.global -- a new nginx gets the Gateways' routes before these rules
     global.blocked = access.compile_ranges(global["block-cidrs"])
     return {servers = document.servers or {}, patterns = document.patterns or {}, redirects = document.redirects or {},
             global = global, by_name = by_name, hsts = hsts_of(global)}
@@ -154,6 +157,13 @@ function router.client_rule(host)
         return server.client or (is_exact and of_gateway)
     end
     return of_gateway or (document.servers[""] and document.servers[""].client)
+end
+
+-- ssl-reject-handshake: is this a name that no Ingress and no route has?
+function router.rejects_handshake(host)
+    local document = routes()
+    return document.global["ssl-reject-handshake"] and not document.redirects[host] and not gateway.shared_owner(host) and
+        not (host ~= "" and (document.servers[host] or server_by_pattern(document.servers, document.patterns, host)))
 end
 
 -- The host's own rules, those of a wildcard for it, then those for all hosts. HTTPRoutes come after the rules of Ingresses for as
@@ -240,7 +250,7 @@ local function shut_out(document, server, settings, request)
         anyway = allowed and settings.allow and true
         allowed = true
     end
-    if not allowed or (document.global.blocked and not access.address_allowed({deny = document.global.blocked})) then
+    if not allowed or not access.cipher_allowed(settings) then
         return answer.say(403, "403 Forbidden")
     end
     if server.client then
@@ -260,6 +270,26 @@ end
 
 local sizes = {{65536, "@body_64k"}, {1048576, "@body_1m"}, {8388608, "@body_8m"}, {67108864, "@body_64m"},
                {536870912, "@body_512m"}}
+local function location_of_size(limit)
+    for _, size in ipairs(sizes) do
+        if limit > 0 and limit <= size[1] then
+            return size[2]
+        end
+    end
+    return "@body_any"
+end
+
+-- Takes a body of unknown length through a location that limits it, if `next` does not.
+local function limit_body(request, next, limit)
+    local var, sized = ngx.var, location_of_size(limit)
+    local may_have_body = var.http_transfer_encoding or (ngx.req.http_version() == 2 and var.request_method ~= "GET")
+    if var.http_content_length or not may_have_body or next == sized or next == "@grpc" or sized == "@body_any" then
+        return next
+    end
+    request.after_reading = next
+    return "@read" .. sub(sized, #"@body" + 1)
+end
+
 local function location_for(settings, limit, length)
     local protocol = settings["backend-protocol"]
     if protocol == "GRPC" or protocol == "GRPCS" then
@@ -273,12 +303,7 @@ local function location_for(settings, limit, length)
     elseif settings["proxy-request-buffering"] == false and (length or limit == 0) then
         return "@stream"
     end
-    for _, size in ipairs(sizes) do
-        if limit > 0 and limit <= size[1] then
-            return size[2]
-        end
-    end
-    return "@body_any"
+    return location_of_size(limit)
 end
 
 local schemes = {HTTPS = "https", GRPC = "grpc", GRPCS = "grpcs"}
@@ -301,7 +326,7 @@ end
 -- What the application's server is told, and how the connection to it is made.
 local function prepare_connection(settings, global, captures)
     local var = ngx.var
-    for name, value in pairs(global["proxy-set-headers"] or {}) do
+    for name, value in pairs(global["proxy-set-headers-data"] or {}) do
         ngx.req.set_header(name, paths.fill_from_path(value, captures))
     end
     if settings["x-forwarded-prefix"] then
@@ -332,6 +357,27 @@ local function page_server(settings, global)
     return backend and balancer.has_endpoints(backend) and backend
 end
 
+-- Goes on to the location `next`, by way of authentication.
+local function enter(location, request, next)
+    local var, settings = ngx.var, location.settings
+    if location.no_auth or request.anyway then
+        for _, name in ipairs(settings["auth-url"] and settings["auth-response-headers"] or {}) do
+            ngx.req.clear_header(name) -- the application takes them for the authentication server's
+        end
+        return ngx.exec(next)
+    end
+    if settings.users then
+        var.ingress_realm = settings["auth-realm"] or "Authentication Required"
+        var.ingress_users = settings.users
+        var.ingress_authorization = "" -- the application learns no password
+    end
+    if settings["auth-url"] then
+        require("auth").prepare(request, settings, next)
+        return ngx.exec("@auth")
+    end
+    return ngx.exec(next)
+end
+
 local function serve(document, location, captures, request)
     local var, settings = ngx.var, location.settings
     local limit, length = settings["proxy-body-size"] or DEFAULT_BODY_SIZE, tonumber(var.http_content_length)
@@ -343,7 +389,7 @@ local function serve(document, location, captures, request)
         var.ingress_backend = backend
         if pages then
             request.without_endpoints = backend
-            return require("error_pages").show(503, request, pages, location.backend)
+            return enter(location, request, require("error_pages").prepare(503, request, pages, location.backend))
         end
         return answer.say(503, "503 Service Temporarily Unavailable")
     end
@@ -379,27 +425,18 @@ local function serve(document, location, captures, request)
         require("error_pages").watch(request, pages)
         next = "@errors"
     end
-    if location.no_auth or request.anyway then
-        return ngx.exec(next)
-    end
-    if settings.users then
-        var.ingress_realm = settings["auth-realm"] or "Authentication Required"
-        var.ingress_users = settings.users
-        var.ingress_authorization = "" -- the application learns no password
-    end
-    if settings["auth-url"] then
-        require("auth").prepare(request, settings, next)
-        return ngx.exec("@auth")
-    end
-    return ngx.exec(next)
+    return enter(location, request, limit_body(request, next, limit))
 end
 
 function router.route()
-    local var = ngx.var
-    if var.ingress_gateway ~= "" and gateway.route_own(var.ingress_gateway) then
+    local var, document = ngx.var, routes()
+    if document.global.closed then
+        return answer.say(503, "503 Service Temporarily Unavailable")
+    elseif access.blocked(document.global) then
+        return answer.say(403, "403 Forbidden")
+    elseif var.ingress_gateway ~= "" and gateway.route_own(var.ingress_gateway) then
         return
     end
-    local document = routes()
     local server, location, captures = find_location(document.servers, document.patterns, var.host, var.uri)
     if not location then
         local other = document.redirects[var.host]
@@ -412,18 +449,21 @@ function router.route()
         end
         local fallback = document.global["default-backend"]
         if fallback and balancer.has_endpoints(fallback) then
-            return require("error_pages").show(404, requests.new(), fallback)
+            return ngx.exec(require("error_pages").prepare(404, requests.new(), fallback))
         end
         return answer.say(404, "default backend - 404")
     end
     local settings, request = location.settings, requests.new()
     request.settings, request.location, request.captures = settings, location, captures
-    request.headers = document.global["add-headers"]
+    request.headers = document.global["add-headers-data"]
+    request.hidden = document.global["hide-headers"]
     if settings["enable-access-log"] == false then
         var.ingress_quiet = 1
     end
     request.hsts = var.scheme == "https" and server.tls and document.hsts
-    if settings.closed then
+    if settings.rejected then
+        return answer.say(404, "default backend - 404")
+    elseif settings.closed or location.closed then
         return answer.say(503, "503 Service Temporarily Unavailable")
     end
     if redirect_to_tls(server, location, settings) then

@@ -306,7 +306,7 @@ route evil '[evil.test]' "[{matches: [{$(path RegularExpression '/(')}], $(to a)
 route quote '[quote.test]' "[{matches: [{$(path PathPrefix '/"; } server {')}], $(to a)}]"
 check_output "a rule that is wrong is dropped" '^True UnsupportedValue Dropped Rule: changing a header "Transfer-Encoding" is not supported' eventually_output 10 True parent wrong PartiallyInvalid
 await_each '^b ' get wrong.test /b
-check_equal "it is not served" 404 "$(status wrong.test /a)"
+check_equal "its requests fail" 500 "$(status wrong.test /a)"
 check_output "the others are" '^b ' get wrong.test /b
 check_output "an expression that is none" '^False UnsupportedValue path .*missing' eventually_output 10 False parent evil Accepted
 check_output "a path that is none" '^False UnsupportedValue a path' eventually_output 10 False parent quote Accepted

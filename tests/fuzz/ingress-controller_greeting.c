@@ -21,6 +21,8 @@ static void read_proxy_header(const void *data, size_t size, const void *part, s
     size_t length, early_length;
     bool valid = proxy_protocol_length(data, size, &length);
     bool early = proxy_protocol_length(part, part_size, &early_length);
+    if (length)
+        proxy_protocol_source(data, length, &(struct address){0});
     assert(length <= size && early_length <= part_size);
     assert((early || !valid) && (!early_length || early_length == length));
 }

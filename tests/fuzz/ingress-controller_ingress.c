@@ -7,6 +7,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/ingress/model.h"
+#include "ingress-controller/global_settings.h"
 #include "tests/fuzz/json_mutator.h"
 
 static void check_text(const char *s)
@@ -28,7 +29,22 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     cleanup_buf struct buf warnings = {0};
     cleanup_error struct error *err = NULL;
+    /* The annotations serve as a ConfigMap's keys too. */
+    cleanup_json cJSON *config_map = cJSON_CreateObject();
+    const cJSON *a;
+    cJSON_ArrayForEach(a, json_path(o, "metadata.annotations"))
+    {
+        const char *slash = a->string ? strchr(a->string, '/') : NULL;
+        if (slash)
+            json_map_set(json_ensure_object(config_map, "data"), slash + 1, json_dup(a));
+    }
+    struct global_settings global;
+    global_settings_read(config_map, "", &global, &warnings);
+    global_settings_clear(&global);
     struct ingress *i = ingress_new(o, NULL, &warnings, &err);
+    if (!i && ingress_name_valid(json_str_or(o, "metadata.name", "")) &&
+        ingress_name_valid(json_str_or(o, "metadata.namespace", "")))
+        i = ingress_new_rejected(o, NULL);
     if (!i)
         return 0;
     cleanup_json cJSON *routes = model_routes(&i, 1, NULL, NULL);

@@ -124,7 +124,7 @@ ingress half '' "$(path / c)"
 ingress lonely 'canary=true|canary-weight=100' "$(path / b)"
 ingress slash '' "$(path / a)" "$(path /api b)"
 ingress spell 'ssl-redirect=False|force-ssl-redirect=0|backend-protocol=http|proxy-body-size=10MB|rewrite-target=' "$(path / a)"
-ingress strange 'ssl-redirect=perhaps|proxy-read-timeout=-1|limit-rps=many' "$(path / a)"
+ingress strange 'enable-access-log=perhaps|proxy-read-timeout=-1' "$(path / a)"
 ingress small 'proxy-body-size=2k' "$(path / a)"
 ingress query 'rewrite-target=/x?id=$1&b=2' "$(path '/item/([^/]*)' a)"
 ingress strip 'rewrite-target=/$2' "$(path '/api(/|$)(.*)' a ImplementationSpecific)"
@@ -250,7 +250,7 @@ check_output "doubled slashes lead nowhere else" '^b GET //api/x ' get slash //a
 check_output "nor do dots" '^b ' get slash /x/../api/x
 check_equal "unusual spellings are understood" 200 "$(head -c 9000000 /dev/zero | get spell / --data-binary @- -o /dev/null -w '%{http_code}')"
 check_output "what is none has no effect" '^a' get strange /
-check_output "and is told" 'ssl-redirect: "perhaps" is not true or false and has no effect' told strange
+check_output "and is told" 'enable-access-log: "perhaps" is not true or false and has no effect' told strange
 check_equal "a body up to its limit" 200 "$(head -c 2048 /dev/zero | get small / --data-binary @- -o /dev/null -w '%{http_code}')"
 check_equal "one byte more" 413 "$(head -c 2049 /dev/zero | get small / --data-binary @- -o /dev/null -w '%{http_code}')"
 check_equal "answers with large headers" 200 "$(status main /big30000)"

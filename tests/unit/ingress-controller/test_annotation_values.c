@@ -3,7 +3,7 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
-#include "common/ingress/annotation_values.h"
+#include "common/ingress/setting.h"
 #include "tests/unit/suite.h"
 
 static const struct {
@@ -17,10 +17,10 @@ static const struct {
     {{.kind = VALUE_SECONDS}, "1.5", NULL},
     {{.kind = VALUE_SIZE}, "10Mi", "10485760"},
     {{.kind = VALUE_SIZE}, "8 m", NULL},
-    {{VALUE_NUMBER, 1, 5, NULL}, "5", "5"},
-    {{VALUE_NUMBER, 1, 5, NULL}, "6", NULL},
-    {{VALUE_CHOICE, 0, 0, "HTTP,HTTPS"}, "https", "\"HTTPS\""},
-    {{VALUE_CHOICE, 0, 0, "HTTP,HTTPS"}, "HTTP,", NULL},
+    {SETTING_NUMBER(1, 5), "5", "5"},
+    {SETTING_NUMBER(1, 5), "6", NULL},
+    {SETTING_CHOICE("HTTP,HTTPS"), "https", "\"HTTPS\""},
+    {SETTING_CHOICE("HTTP,HTTPS"), "HTTP,", NULL},
     {{.kind = VALUE_NAMES}, " X-A, ,X_b ", "[\"X-A\",\"X_b\"]"},
     {{.kind = VALUE_NAMES}, "X A", NULL},
     {{.kind = VALUE_RANGES},

@@ -91,8 +91,6 @@ static const struct {
     {"\"" N "ssl-redirect\":\"yes\"", PATH("/", "Prefix", "s"),
      "annotation " N "ssl-redirect: \"yes\" is not true or false"},
     {"\"" N "backend-protocol\":\"HTTPS\"", PATH("/", "Prefix", "s"), ""},
-    {"\"" N "backend-protocol\":\"FCGI\"", PATH("/", "Prefix", "s"),
-     "annotation " N "backend-protocol: \"FCGI\" is not one of HTTP,HTTPS,GRPC,GRPCS,AUTO_HTTP"},
     {"\"" N "backend-protocol\":\"grpc\",\"" N "ssl-redirect\":\"False\",\"" N
      "proxy-body-size\":\"10MB\"",
      PATH("/", "Prefix", "s"), ""},

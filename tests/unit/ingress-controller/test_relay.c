@@ -240,7 +240,8 @@ START_TEST(behind_a_load_balancer)
     int port, public = httpd_listen("127.0.0.1:0", &port, NULL), https = server("https.sock"),
               application = server("127.0.0.1:9443");
     cleanup_buf struct buf hello = {0}, got = {0}, other = {0};
-    configure(APPLICATION);
+    cleanup_free char *document = mem_printf("{\"trusted\":[[\"7f000000\",8]],%s", &APPLICATION[1]);
+    configure(document);
     relay_take_tls(relay, public, -1, true);
     int c = client(port);
     tls_client_hello("a.app.test", &hello);
@@ -254,6 +255,12 @@ START_TEST(behind_a_load_balancer)
     say(c, header, sizeof header - 1);
     say(c, other.data, other.len);
     heard(accepted(https), header); /* nginx learns who the client is */
+    close(c);
+    configure(APPLICATION);
+    c = client(port);
+    say(c, header, sizeof header - 1);
+    say(c, other.data, other.len);
+    heard(accepted(https), "PROXY TCP4 127.0.0.1 "); /* only from a sender that is trusted */
     close(c);
     c = client(port);
     say(c, "\x16\3\1", 3);

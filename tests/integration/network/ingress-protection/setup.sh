@@ -38,7 +38,7 @@ request() { curl -sk --max-time $((10 * PATIENCE)) --noproxy '*' "$@"; }
 get() { request --connect-to ::127.0.0.1:8080 "${@:3}" "http://$1.test${2:-/}"; } # name, path, curl's options
 get_tls() { request --connect-to "::127.0.0.1:${port:-8443}" "${@:3}" "https://$1.test${2:-/}"; }
 status() { get "$1" "${2:-/}" -o /dev/null -w '%{http_code}' "${@:3}"; }
-status_tls() { get_tls "$1" "${2:-/}" -o /dev/null -w '%{http_code}' "${@:3}"; }
+status_tls() { get_tls "$1" "${2:-/}" -o /dev/null -w '%{http_code}' "${@:3}" || true; } # 000 without an answer
 as() { "$2" "$3" "${4:-/}" --cert "$work/$1.crt" --key "$work/$1.key" "${@:5}"; } # client, then one of the four above
 events() { k get events -A --field-selector "involvedObject.name=$1" -o jsonpath='{range .items[*]}{.reason}: {.message}{"\n"}{end}'; }
 

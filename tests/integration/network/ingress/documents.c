@@ -111,8 +111,9 @@ int main(int argc, char **argv)
     for (size_t n = 0; n < 2; n++) {
         const char *key = json_str(global.document, named[n]),
                    *headers = key ? value_of(NULL, CREDENTIALS_HEADERS, key, NULL) : NULL;
+        cleanup_free char *member = mem_printf("%s-data", named[n]);
         if (headers)
-            json_map_set(json_get(routes, "global"), named[n],
+            json_map_set(json_get(routes, "global"), member,
                          json_parse(headers, strlen(headers), NULL));
     }
     if (fallback)

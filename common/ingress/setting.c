@@ -1,0 +1,192 @@
+#include "common/ingress/setting.h"
+#include <ctype.h>
+#include "common/base/mem.h"
+#include "common/base/text.h"
+#include "common/json/json.h"
+
+enum { NAME_MAX_LENGTH = 80, SHORT_NAME = 9 };
+
+/* --- names --- */
+
+static char plain_character(char c)
+{
+    return (char)(c == '_' ? '-' : tolower((unsigned char)c));
+}
+
+static char *plain_text(const char *text)
+{
+    char *plain = mem_strdup(text);
+    for (char *c = plain; *c; c++)
+        *c = plain_character(*c);
+    return plain;
+}
+
+static size_t smaller(size_t a, size_t b)
+{
+    return a < b ? a : b;
+}
+
+/* The optimal string alignment distance. */
+size_t setting_name_distance(const char *a, const char *b)
+{
+    size_t n = strlen(a), m = strlen(b);
+    if (n > NAME_MAX_LENGTH || m > NAME_MAX_LENGTH)
+        return NAME_MAX_LENGTH;
+    unsigned char d[NAME_MAX_LENGTH + 1][NAME_MAX_LENGTH + 1] = {{0}};
+    for (size_t i = 0; i <= n; i++) {
+        for (size_t j = 0; j <= m; j++) {
+            size_t best = i + j;
+            if (i && j) {
+                best = d[i - 1][j - 1] +
+                       (size_t)(plain_character(a[i - 1]) != plain_character(b[j - 1]));
+                best = smaller(best, smaller(d[i - 1][j], d[i][j - 1]) + 1);
+            }
+            if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
+                best = smaller(best, d[i - 2][j - 2] + 1U);
+            d[i][j] = (unsigned char)best;
+        }
+    }
+    return d[n][m];
+}
+
+const struct setting *setting_find(const struct setting *table, size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; i++)
+        if (same_text(table[i].name, name))
+            return &table[i];
+    return NULL;
+}
+
+const struct setting *setting_find_similar(const struct setting *table, size_t count,
+                                           const char *name)
+{
+    const struct setting *nearest = NULL;
+    size_t limit = strlen(name) < SHORT_NAME ? 2 : 3;
+    for (size_t i = 0; i < count; i++) {
+        size_t distance = setting_name_distance(table[i].name, name);
+        if (distance < limit) {
+            nearest = &table[i];
+            limit = distance;
+        }
+    }
+    return nearest;
+}
+
+static bool sounds_protective(const char *name)
+{
+    static const char *const words[] = {"auth",        "allow-",       "allowed",    "allowlist",
+                                        "whitelist",   "white-list",   "deny",       "blacklist",
+                                        "block",       "source-range", "cidr",       "limit",
+                                        "verify",      "ssl-protocol", "ssl-cipher", "mtls",
+                                        "client-cert", "modsec",       "owasp",      "waf"};
+    cleanup_free char *plain = plain_text(name);
+    for (size_t i = 0; i < ARRAY_LEN(words); i++)
+        if (strstr(plain, words[i]) && !strstr(plain, "status-code"))
+            return true;
+    return false;
+}
+
+/* --- values --- */
+
+/* YAML's blocks of text end with a new line. */
+static char *trimmed(const char *text)
+{
+    size_t first = strspn(text, " \t\r\n"), n = strlen(text);
+    while (n > first && strchr(" \t\r\n", text[n - 1]))
+        n--;
+    return mem_strndup(text + first, n - first);
+}
+
+bool setting_is_off(const char *text)
+{
+    cleanup_free char *word = trimmed(text), *plain = plain_text(word);
+    return !*plain || one_of(plain, "0,f,false,off,no,none");
+}
+
+static void set_value(const struct setting *s, cJSON *value, const struct setting_results *to)
+{
+    json_map_set(to->values, s->name, value);
+    cJSON_DeleteItemFromObjectCaseSensitive(to->problems, s->name);
+}
+
+static void handle_mistake(const struct setting *s, const char *mistake, const char *text,
+                           const struct setting_results *to)
+{
+    if (s->meaning == TRAFFIC || s->meaning == HARMLESS) {
+        buf_printf(to->warnings, "%s and has no effect\n", mistake);
+    } else if (s->form.kind == VALUE_ORIGINS) {
+        set_value(s, annotation_valid_origins(text), to);
+        buf_printf(to->warnings, "%s; only the valid origins in it are allowed\n", mistake);
+    } else if (s->form.strict) {
+        set_value(s, annotation_value(&s->form, s->form.strict), to);
+        buf_printf(to->warnings, "%s; the strict value \"%s\" is used\n", mistake, s->form.strict);
+    } else {
+        json_map_set_str(to->problems, s->name, mistake);
+    }
+}
+
+void setting_read(const struct setting *s, const char *label, const char *text,
+                  const struct setting_results *to)
+{
+    cleanup_free char *word = trimmed(text), *mistake = NULL;
+    if (!*word || s->meaning == HARMLESS)
+        return; /* charts write empty values for "none" */
+    if (s->meaning == UNENFORCED) {
+        if (setting_is_off(word) || (s->form.choices && one_of(word, s->form.choices))) {
+            cJSON_DeleteItemFromObjectCaseSensitive(to->problems, s->name);
+            return;
+        }
+        mistake = mem_printf("%s is not supported, and may be needed for protection", label);
+    } else {
+        cJSON *value = annotation_value(&s->form, word);
+        if (value) {
+            set_value(s, value, to);
+            return;
+        }
+        char wanted[160];
+        mistake = mem_printf("%s: \"%.100s\" is not %s", label, word,
+                             value_form_text(&s->form, wanted, sizeof wanted));
+    }
+    handle_mistake(s, mistake, word, to);
+}
+
+/* A misspelled size is applied if it is smaller than the one that is in force. */
+static bool lower_size(const struct setting *s, const char *text, const struct setting_results *to)
+{
+    cleanup_json cJSON *size = annotation_value(&s->form, text);
+    int64_t current = json_int(to->values, s->name, INGRESS_BODY_SIZE);
+    if (!json_number_int(size) || (current && json_number_int(size) >= current))
+        return false;
+    set_value(s, json_dup(size), to);
+    return true;
+}
+
+void setting_read_unknown(const struct setting *meant, const char *label, const char *text,
+                          const struct setting_results *to)
+{
+    cleanup_free char *word = trimmed(text);
+    /* Turning a flag off is itself the protection if its strict value is "false". */
+    bool asks =
+        meant && meant->meaning != TRAFFIC && meant->meaning != HARMLESS &&
+        meant->meaning != ROUTE && *word && strcasecmp(word, "HTTP") != 0 &&
+        setting_is_off(word) == (meant->form.strict && same_text(meant->form.strict, "false"));
+    if (!asks || (meant->form.kind == VALUE_SIZE && !lower_size(meant, word, to))) {
+        buf_printf(to->warnings, "%s is not supported and has no effect\n", label);
+        return;
+    }
+    cleanup_free char *mistake =
+        mem_printf("%s is not known, but resembles %s", label, meant->name);
+    if (meant->form.kind == VALUE_SIZE)
+        buf_printf(to->warnings, "%s, and is used as that\n", mistake);
+    else
+        handle_mistake(meant, mistake, word, to);
+}
+
+void setting_read_by_sound(const char *name, const char *label, const char *text,
+                           const struct setting_results *to)
+{
+    if (sounds_protective(name))
+        setting_read(&(struct setting){.name = name, .meaning = UNENFORCED}, label, text, to);
+    else
+        setting_read_unknown(NULL, label, text, to);
+}
