@@ -244,7 +244,8 @@ static cJSON *read_url(const char *text)
     const char *host = !strncmp(text, "http://", 7)    ? text + 7
                        : !strncmp(text, "https://", 8) ? text + 8
                                                        : NULL;
-    if (!host || !*host || *host == '/' || !ingress_text_valid(text) || strpbrk(text, " \"'\\`<>;"))
+    if (!host || !*host || *host == '/' || !strncasecmp(host, "unix:", 5) ||
+        !ingress_text_valid(text) || strpbrk(text, " \"'\\`<>;"))
         return NULL;
     return cJSON_CreateString(text);
 }

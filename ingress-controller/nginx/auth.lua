@@ -8,7 +8,7 @@ local auth = {}
 -- Before ngx.exec("@auth"): where the question goes; `next` is the location that serves the request afterwards.
 function auth.prepare(request, settings, next)
     local var = ngx.var
-    local scheme, authority, path = string.match(paths.expand(settings["auth-url"]), "^(https?)://([^/?]+)(.*)$")
+    local scheme, authority, path = paths.split_url(settings["auth-url"])
     request.auth, request.next = settings, next
     -- The question has the request's headers: these are added for it, and taken back afterwards.
     request.replaced = {}

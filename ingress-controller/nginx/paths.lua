@@ -129,6 +129,17 @@ function paths.expand(text, captures)
     return find(text, "$", 1, true) and one_word(paths.fill_from_path(text, captures)) or text
 end
 
+-- The scheme, the authority and the rest of a URL that nginx is to connect to. It must have a host: nginx would take "unix:" for the
+-- start of a socket's path, and the controller's own sockets trust whoever reaches them.
+function paths.split_url(text)
+    local scheme, authority, rest = string.match(paths.expand(text), "^(https?)://([^/?]+)(.*)$")
+    if not scheme or string.lower(sub(authority, 1, 5)) == "unix:" then
+        ngx.log(ngx.ERR, "the URL ", text, " has no host for this request")
+        return ngx.exit(ngx.HTTP_INTERNAL_SERVER_ERROR)
+    end
+    return scheme, authority, rest
+end
+
 -- Where a redirect leads. A capture never turns a path into another host's URL ("//host").
 function paths.url(target, captures)
     local path, query = string.match(target, "^([^?]*)(.*)$")

@@ -311,7 +311,7 @@ local schemes = {HTTPS = "https", GRPC = "grpc", GRPCS = "grpcs"}
 -- Somebody else gets the request as well (mirror-target).
 local function mirror(settings)
     local var = ngx.var
-    local scheme, authority, path = string.match(paths.expand(settings["mirror-target"]), "^(https?)://([^/?]+)(.*)$")
+    local scheme, authority, path = paths.split_url(settings["mirror-target"])
     local backend = settings["mirror-backend"]
     var.ingress_mirror_scheme = scheme
     var.ingress_mirror_host = settings["mirror-host"] and paths.expand(settings["mirror-host"]) or string.gsub(authority, ":%d+$", "")

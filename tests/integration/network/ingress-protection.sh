@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/integration/network/ingress-protection/setup.sh
 start_controller || { finish; exit; }
-for part in ${PARTS:-gateway backends mistakes config-map}; do
+for part in ${PARTS:-gateway backends mistakes config-map advisories}; do
     echo "# $part"
     # shellcheck disable=SC1090
     . "tests/integration/network/ingress-protection/$part.sh"

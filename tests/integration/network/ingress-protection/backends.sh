@@ -55,5 +55,8 @@ secret other-ca ca.crt=ca.crt | apply
 comes_to "a new CA takes effect" '^secure' get wrong-ca
 secret other-ca ca.crt=other-ca.crt | apply
 comes_to "and the old one's connections are not reused" '^502$' status wrong-ca
+last_worker=$(nginx_worker)
 kill -9 "$(<"$run/nginx.pid")"
+is_gone() { ! ps -o stat= -p "$1" | grep -qv Z; }
+check "nginx's worker ends with its master" eventually 20 is_gone "$last_worker"
 comes_to "verified backends are reached after nginx has crashed" '^secure' get verified

@@ -22,6 +22,7 @@ resume() {
 }
 
 k create configmap ca --from-file=ca.crt="$work/ca.crt" >/dev/null
+first_worker=$(nginx_worker)
 k create namespace far >/dev/null
 secret ca ca.crt=ca.crt | apply -n far
 {
@@ -43,6 +44,7 @@ secret ca ca.crt=ca.crt | apply -n far
     ingress members '@auth-tls-secret: ca'
 } | apply
 settle
+check "nginx has left port 443 to the relay" eventually 20 has_ended "$first_worker"
 comes_to "a client with a valid certificate is served, and described" '^private .*"ssl-client-subject-dn":"CN=alice"' \
     as alice get_tls mutual
 for place in shared own; do
@@ -50,7 +52,7 @@ for place in shared own; do
     comes_to "$place address: a valid certificate, with HTTP/1.1" '^private' as alice get_tls mutual / --http1.1
     check_equal "$place address: no certificate" 400 "$(status_tls mutual)"
     check_equal "$place address: a certificate of another CA" 400 "$(as stranger status_tls mutual)"
-    check_output "$place address: a TLS listener serves a valid client" '^private' as alice get_tls stream
+    comes_to "$place address: a TLS listener serves a valid client" '^private' as alice get_tls stream
     check_equal "$place address: but not one without a certificate, or with another CA's" "000 000" \
         "$(status_tls stream) $(as stranger status_tls stream)"
 done

@@ -1,4 +1,4 @@
-// servers.js DIRECTORY: the backends of ingress-protection.sh, with the certificates in that directory.
+// servers.js DIRECTORY SOCKET: the backends of ingress-protection.sh, with the certificates in that directory.
 const fs = require('fs');
 const read = (name) => fs.readFileSync(`${process.argv[2]}/${name}`);
 const plain = (name) => (request, response) => {
@@ -22,3 +22,9 @@ listenSecurely(9004, 'backend');
 listenSecurely(9005, 'deep');
 listenSecurely(9006, 'backend', { maxVersion: 'TLSv1.2', ciphers: 'ECDHE-ECDSA-AES128-GCM-SHA256' });
 listenSecurely(9007, 'named');
+
+// Stands for a socket in the controller's pod, which no request may reach.
+require('http').createServer((request, response) => {
+  fs.appendFileSync(`${process.argv[2]}/socket-requests`, `${request.url}\n`);
+  response.end();
+}).listen({ path: process.argv[3], writableAll: true });

@@ -27,12 +27,18 @@ ingress() {
 }
 object() { echo "--- {apiVersion: gateway.networking.k8s.io/${version:-v1}, kind: $1, metadata: {name: $2}, spec: {$3}}"; }
 apply() { sed 's/^--- /---\n/' | k apply --server-side --force-conflicts "$@" -f - >/dev/null; }
-# The controller has seen all Ingresses once it serves one that was created after them.
+# The controller has seen all objects of a kind once it uses one that was created after them.
 settle() {
     local name=marker-$RANDOM$RANDOM
-    ingress "$name" '' public | apply
-    eventually_output 20 '^public' get "$name" >/dev/null
+    {
+        service "$name" 9002 && secret "$name" auth=users
+        ingress "$name" "@auth-type: basic, @auth-secret: $name" "$name"
+        object Gateway "$name" "gatewayClassName: skiff, listeners: [{name: http, protocol: HTTP, port: 80, hostname: route-$name.test}]"
+        object HTTPRoute "$name" "parentRefs: [{name: $name}], rules: [{backendRefs: [{name: $name, port: 80}]}]"
+    } | apply
+    eventually_output 20 '^public' get "$name" / -u alice:word >/dev/null && eventually_output 20 '^public' get "route-$name" >/dev/null
 }
+nginx_worker() { pgrep -P "$(<"$run/nginx.pid")"; }
 
 request() { curl -sk --max-time $((10 * PATIENCE)) --noproxy '*' "$@"; }
 get() { request --connect-to ::127.0.0.1:8080 "${@:3}" "http://$1.test${2:-/}"; } # name, path, curl's options
@@ -60,7 +66,7 @@ start_controller() {
     issue middle ca && issue deep middle backend.test && cat "$work/middle.crt" >>"$work/deep.crt"
     issue named ca named -addext subjectAltName=DNS:named.test,DNS:named.default.svc
     echo 'alice:{PLAIN}word' >"$work/users"
-    node tests/integration/network/ingress-protection/servers.js "$work" &
+    node tests/integration/network/ingress-protection/servers.js "$work" "$root/tmp/test.socket" &
     {
         cat tests/e2e/gateway/definitions.yaml
         for name in TLSRoute:tlsroutes BackendTLSPolicy:backendtlspolicies; do
