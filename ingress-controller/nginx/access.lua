@@ -1,5 +1,6 @@
 -- Who may enter: address lists and limits. What is judged by nginx itself (passwords) or another server (auth.lua)
 -- is prepared here.
+local ffi = require "ffi"
 local access = {}
 local byte, sub = string.byte, string.sub
 local band = require("bit").band
@@ -31,9 +32,40 @@ local function within(address, list)
     return false
 end
 
--- False: this client's address is shut out.
-function access.address_allowed(settings)
+ffi.cdef("int inet_pton(int family, const char *text, void *bytes);")
+local AF_INET, AF_INET6, parsed = 2, 10, ffi.new("char[16]")
+
+-- The bytes of an address, which may have a port; nil if it is none.
+local function parse_address(text)
+    local v4 = string.match(text, "^(%d+%.[%d.]+):?%d*$") or string.match(text, "^::[fF][fF][fF][fF]:(%d+%.[%d.]+)$")
+    local is_valid = ffi.C.inet_pton(v4 and AF_INET or AF_INET6, v4 or string.match(text, "^%[(.*)%]") or text, parsed) == 1
+    return is_valid and ffi.string(parsed, v4 and 4 or 16) or nil
+end
+
+-- The client's address. For a connection through the relay, nginx takes it from the PROXY protocol and so cannot also take it from a load
+-- balancer's header. That is done here, as with real_ip_recursive.
+local function client_address(global)
     local address = ngx.var.binary_remote_addr
+    if not global.trusted or ngx.var.ingress_gateway == "" then
+        return address
+    end
+    local header, hops = ngx.req.get_headers(0)[global["forwarded-for-header"] or "X-Forwarded-For"], {}
+    for hop in string.gmatch(type(header) == "table" and table.concat(header, ",") or header or "", "[^%s,]+") do
+        hops[#hops + 1] = hop
+    end
+    for i = #hops, 1, -1 do
+        local previous = within(address, global.trusted) and parse_address(hops[i])
+        if not previous then
+            break
+        end
+        address = previous
+    end
+    return address
+end
+
+-- False: this client's address is shut out.
+function access.address_allowed(settings, global)
+    local address = client_address(global)
     if settings.deny and within(address, settings.deny) then
         return false
     end
@@ -59,7 +91,7 @@ end
 -- Does the ConfigMap refuse this request, whatever it is for?
 function access.blocked(global)
     local var, agents, referers = ngx.var, global["block-user-agents"], global["block-referers"]
-    return (global.blocked and within(var.binary_remote_addr, global.blocked)) or
+    return (global.blocked and within(client_address(global), global.blocked)) or
         (agents and matches_any(var.http_user_agent or "", agents)) or (referers and matches_any(var.http_referer or "", referers))
 end
 
@@ -95,7 +127,7 @@ function access.within_limits(settings, global, request)
     if not (rps or rpm or connections) then
         return true
     end
-    local address = ngx.var.binary_remote_addr
+    local address = client_address(global)
     if settings.unlimited and within(address, settings.unlimited) then
         return true
     end

@@ -86,6 +86,8 @@ local function build(document)
         end
     end
     global.closed = global.closed or not document.global -- a new nginx gets the Gateways' routes before these rules
+    global.trusted = (global["use-forwarded-headers"] or global["enable-real-ip"]) and not global["use-proxy-protocol"] and
+        access.compile_ranges(global["proxy-real-ip-cidr"])
     global.blocked = access.compile_ranges(global["block-cidrs"])
     return {servers = document.servers or {}, patterns = document.patterns or {}, redirects = document.redirects or {},
             global = global, by_name = by_name, hsts = hsts_of(global)}
@@ -245,7 +247,7 @@ end
 
 -- Is the client shut out? Then it is answered. `anyway`: its address is enough (satisfy: any).
 local function shut_out(document, server, settings, request)
-    local allowed, anyway = access.address_allowed(settings), false
+    local allowed, anyway = access.address_allowed(settings, document.global), false
     if settings.satisfy == "any" and (settings.users or settings["auth-url"]) then
         anyway = allowed and settings.allow and true
         allowed = true

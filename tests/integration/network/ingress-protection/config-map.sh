@@ -52,9 +52,14 @@ for data in 'ssl-protocols: TLSv13' 'ssl-ciphers: ECDHE-RSA-AES257'; do
 done
 configure 'ssl-reject-handshake: "true"'
 comes_to "ssl-reject-handshake refuses an unknown name" '^000$' status_tls nobody
-check_equal "but not a known one" 200 "$(status_tls open)"
+comes_to "but not a known one" '^200$' status_tls open
 configure 'enable-real-ip: "true", forwarded-for-header: X-Client, block-cidrs: 192.0.2.1'
 comes_to "forwarded-for-header names the client" '^403$' status open / -H 'X-Client: 192.0.2.1' -H 'X-Forwarded-For: 192.0.2.2'
+configure 'use-forwarded-headers: "true", proxy-real-ip-cidr: 10.1.2.0/24, block-cidrs: "192.0.2.1,2001:db8::/32"'
+forwarded() { for hops; do status_tls listed / --interface 10.1.2.3 -H "X-Forwarded-For: $hops" && printf ' '; done; }
+comes_to "address rules see a forwarded client behind the relay too" '^403 403 403 200 $' \
+    forwarded '192.0.2.1, 10.1.2.9' 2001:db8::1 '10.0.0.1, 198.51.100.1' '192.0.2.1, 10.0.0.1:80'
+comes_to "but only if a trusted address forwards it" '^403$' status_tls listed / -H 'X-Forwarded-For: 10.0.0.1'
 configure 'use-proxy-protocol: "true", proxy-real-ip-cidr: 10.1.2.3, block-cidrs: 127.0.0.1'
 comes_to "the relay reads the client from the PROXY protocol" '^200 000$' relayed --haproxy-protocol
 
