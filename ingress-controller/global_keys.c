@@ -1,3 +1,6 @@
+/* A key of the ConfigMap is a row of the table here, the default of an annotation, or ignored. Any
+ * other key may be a misspelling. After all keys are read, each problem is passed to what it must
+ * close: all traffic, all Ingresses, or only those that depend on the client's address. */
 #include "ingress-controller/global_keys.h"
 #include <fnmatch.h>
 #include "common/base/mem.h"

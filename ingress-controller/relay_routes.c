@@ -1,3 +1,6 @@
+/* Reads the relay's document: which route a port and a host name have, which backend and endpoints
+ * a connection gets, with which TLS settings, and whether its client's address is allowed. A target
+ * is a copy, so it stays valid when the document is replaced. */
 #include "ingress-controller/relay_routes.h"
 #include <errno.h>
 #include <netdb.h>

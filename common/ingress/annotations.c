@@ -296,6 +296,33 @@ static void check_detail(struct ingress_settings *s, const cJSON *all, const cha
     }
 }
 
+const char *ingress_backend_name(const struct ingress_settings *s)
+{
+    const char *name = ingress_setting_text(s, "proxy-ssl-name");
+    return name && !one_of(name, "$host,$http_host,$best_http_host") ? name : NULL;
+}
+
+/* See backend_tls.h. */
+static void check_backend_tls(struct ingress_settings *s)
+{
+    bool verifies = ingress_setting_flag(s, "proxy-ssl-verify"),
+         has_tls =
+             one_of(json_str_or(s->document, "backend-protocol", "HTTP"), "HTTPS,GRPCS,AUTO_HTTP"),
+         restricts = json_get(s->document, "proxy-ssl-protocols") ||
+                     json_get(s->document, "proxy-ssl-ciphers");
+    if (!verifies && !(has_tls && restricts))
+        return;
+    json_set_bool(s->document, "relay-tls", true);
+    if (!has_tls)
+        ingress_settings_close(s, "proxy-ssl-verify needs the backend-protocol HTTPS or GRPCS");
+    else if (verifies && !ingress_setting_text(s, "proxy-ssl-secret"))
+        ingress_settings_close(s, "proxy-ssl-verify needs a proxy-ssl-secret with a ca.crt");
+    else if (ingress_backend_name(s) && strchr(ingress_backend_name(s), '$'))
+        ingress_settings_close(s,
+                               "with proxy-ssl-verify, proxy-ssl-protocols or proxy-ssl-ciphers, "
+                               "proxy-ssl-name must be a name or $host");
+}
+
 /* The relay sees the client's address, but no requests. */
 static void check_passthrough(struct ingress_settings *s)
 {
@@ -330,6 +357,7 @@ static void check_together(struct ingress_settings *s, const cJSON *all, struct 
     if (s->problems->child)
         ingress_settings_close(s, s->problems->child->valuestring);
     check_passthrough(s);
+    check_backend_tls(s);
     check_next_upstream(s, warnings);
     if (json_int(s->document, "proxy-buffer-size", 0) > BUFFER_MAX)
         buf_printf(warnings,

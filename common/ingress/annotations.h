@@ -33,6 +33,9 @@ const char *ingress_settings_lacking(const struct ingress_settings *s, const cJS
 void ingress_settings_close(struct ingress_settings *s, const char *why);
 void ingress_settings_clear(struct ingress_settings *s);
 
+/* proxy-ssl-name, or NULL if the backend may have any name by which the Ingress knows it. */
+const char *ingress_backend_name(const struct ingress_settings *s);
+
 /* Shorthands for the document. */
 bool ingress_setting_flag(const struct ingress_settings *s, const char *name);
 const char *ingress_setting_text(const struct ingress_settings *s,

@@ -1,10 +1,8 @@
 /* The proxy-ssl annotations that nginx cannot vary by request. The relay makes the TLS connections
- * of an Ingress that has one of them. */
+ * of an Ingress that has one of them; its settings then have "relay-tls". */
 #pragma once
 #include "common/ingress/ingress.h"
 
-/* Sets "relay-tls" in the settings if they need the relay. Closes them if they cannot be met. */
-void ingress_check_backend_tls(struct ingress_settings *s);
 /* The relay's policy for one backend of such an Ingress: {"hostname": for SNI, "pairFile",
  * "protocols", "ciphers"}, with either "unverified": true, or "ca", "depth" and "hosts", the names
  * of which the certificate must have one. The caller frees it. */

@@ -4,7 +4,6 @@
  * model.c. */
 #include "common/ingress/ingress.h"
 #include "common/ingress/annotation_values.h"
-#include "common/ingress/backend_tls.h"
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
@@ -302,7 +301,6 @@ static bool read_ingress(struct ingress *i, const struct ingress_settings *defau
     if (!ingress_settings_read(i->object, defaults, &i->settings, warnings, err))
         return false;
     i->canary = ingress_setting_flag(&i->settings, "canary");
-    ingress_check_backend_tls(&i->settings);
     add_backends_of_settings(i);
     cJSON_ArrayForEach(e, rules) if (!add_rule(i, e, err)) return false;
     cJSON_ArrayForEach(e, json_get(spec, "tls")) if (!add_tls_entry(i, e, err)) return false;

@@ -1,3 +1,6 @@
+/* A mistake in a protective setting has one of two results: the strictest value of the setting, or
+ * a problem, by which the caller closes what the setting was to protect. An unknown name is such a
+ * mistake if it is spelled almost like a protective one, or has a word that such names have. */
 #include "common/ingress/setting.h"
 #include <ctype.h>
 #include "common/base/mem.h"

@@ -28,8 +28,9 @@ done >"$work/texts.yaml"
     ingress error-pages "@auth-url: 'http://auth.default.svc/', @custom-http-errors: '401,403', @default-backend: public"
 } | apply
 echo 'alice:{PLAIN}other' >"$work/other-users"
-{ secret users auth=users && host=one.test ingress b-c '@auth-type: basic, @auth-secret: users' && service private 9001; } | apply -n a
-{ secret users auth=other-users && host=two.test ingress c '@auth-type: basic, @auth-secret: users' && service private 9001; } | apply -n a-b
+with_passwords() { secret users "auth=$1" && ingress "$2" '@auth-type: basic, @auth-secret: users' && service private 9001; }
+host=one.test with_passwords users b-c | apply -n a
+host=two.test with_passwords other-users c | apply -n a-b
 settle
 check_equal "no field of an Ingress changes nginx's configuration" "$before" "$(configuration)"
 check_fails "or any other file of the controller" '^0$' bash -c "find '$run' -type f -exec cat {} + | grep -c MARKER"

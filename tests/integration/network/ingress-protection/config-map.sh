@@ -6,6 +6,7 @@ configure() { # data, [name]
 # The statuses of an open Ingress, one with an allowlist, and a route, for a client at 10.1.2.3.
 statuses() { for name in open listed routed; do status $name / --interface 10.1.2.3 "$@" && printf ' '; done; }
 tls_versions() { echo "$(status_tls open / --tls-max 1.2) $(status_tls open / --tlsv1.3)"; }
+# shellcheck disable=SC2120 # comes_to passes them
 relayed() { echo "$(status_tls relayed / --interface 10.1.2.3 "$@") $(status_tls relayed / "$@")"; }
 {
     ingress open "@enable-modsecurity: 'false', @enable-global-auth: 'false'"
@@ -33,7 +34,8 @@ check_lacks "hide-headers" X-Powered-By get open / -f -D -
 configure 'block-cidr: 10.1.2.0/24'
 comes_to "a misspelled key closes like a mistyped value" '^503 503 503 $' statuses
 
-for data in 'enable-modsecurity: "true"' 'global-auth-url: "htp://auth"' 'use-forwarded-headers: "yes"' 'proxy-real-ip-cidrs: 10.9.0.0/16'; do
+for data in 'enable-modsecurity: "true"' 'global-auth-url: "htp://auth"' 'use-forwarded-headers: "yes"' \
+    'proxy-real-ip-cidrs: 10.9.0.0/16'; do
     configure 'allowlist-source-range: 127.0.0.0/8'
     comes_to "an Ingress's own whitelist replaces the default allowlist" '^403 200 200 $' statuses
     configure "$data"

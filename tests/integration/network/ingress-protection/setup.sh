@@ -17,7 +17,8 @@ secret() { # name, then KEY=FILE...
 service() { # name, the port of servers.js
     echo "--- {apiVersion: v1, kind: Service, metadata: {name: $1}, spec: {ports: [{name: web, port: 80}]}}"
     [ -z "${2:-}" ] || echo "--- {apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, addressType: IPv4,
-        metadata: {name: $1, labels: {kubernetes.io/service-name: $1}}, ports: [{name: web, port: $2}], endpoints: [{addresses: [10.1.2.3]}]}"
+        metadata: {name: $1, labels: {kubernetes.io/service-name: $1}}, ports: [{name: web, port: $2}],
+        endpoints: [{addresses: [10.1.2.3]}]}"
 }
 # ingress NAME ANNOTATIONS [SERVICE [PATH]]: for the host NAME.test, or $host. An @ stands for the annotations' prefix.
 ingress() {
@@ -26,6 +27,7 @@ ingress() {
         pathType: ImplementationSpecific, backend: {service: {name: ${3:-private}, port: {number: 80}}}}]}}]}}"
 }
 object() { echo "--- {apiVersion: gateway.networking.k8s.io/${version:-v1}, kind: $1, metadata: {name: $2}, spec: {$3}}"; }
+# shellcheck disable=SC2120 # the parts pass them
 apply() { sed 's/^--- /---\n/' | k apply --server-side --force-conflicts "$@" -f - >/dev/null; }
 # The controller has seen all objects of a kind once it uses one that was created after them.
 settle() {
