@@ -51,7 +51,8 @@ static void add_tls(struct buf *http, const cJSON *values, const cJSON *data)
     if (!json_get(values, "ssl-ciphers"))
         return;
     buf_adds(http, "ssl_ciphers ");
-    for (const char *c = json_str_or(data, "ssl-ciphers", ""); *c; c++)
+    const char *list = json_str_or(data, "ssl-ciphers", "");
+    for (const char *c = list + strspn(list, " \t\r\n"); *c; c++)
         buf_printf(http, "%c", strchr(", \t\r\n", *c) ? ':' : *c);
     buf_adds(http, ";\n");
 }

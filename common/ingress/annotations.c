@@ -218,6 +218,15 @@ static bool ingress_setting_is_on(const struct ingress_settings *s, const char *
     return value && !cJSON_IsFalse(value) && !(cJSON_IsNumber(value) && !json_number_int(value));
 }
 
+/* Charts write empty values for "none". But an empty list of who is allowed must not allow all. */
+static void read_empty(const struct setting *s, const char *label, const struct setting_results *to)
+{
+    if (one_of(s->name, ALLOWLISTS) || s->form.kind == VALUE_ORIGINS)
+        setting_fail(s, label, "is empty", to);
+    else if (s->meaning == ACCESS)
+        buf_printf(to->warnings, "%s is empty and has no effect\n", label);
+}
+
 /* --- names that are not ours --- */
 
 static bool has_own(const cJSON *all, const char *name)
@@ -441,7 +450,9 @@ bool ingress_settings_read(const cJSON *ingress, const struct ingress_settings *
         const char *name = text_after(a->string, PREFIX);
         const struct setting *known = name ? find_annotation(name) : NULL;
         cleanup_free char *label = known ? mem_printf("annotation %s", a->string) : NULL;
-        if (known)
+        if (known && text_is_blank(a->valuestring))
+            read_empty(known, label, &to);
+        else if (known)
             setting_read(known, label, a->valuestring, &to);
         else
             read_unknown(all, a, &to);

@@ -75,6 +75,8 @@ cJSON *cipher_list_read(const char *text)
         if (!*term || one_of(term, "@STRENGTH,@SECLEVEL=0,@SECLEVEL=1,@SECLEVEL=2,@SECLEVEL=3"))
             continue;
         char sign = *term;
+        if (term != copy && same_text(term, "DEFAULT")) /* OpenSSL knows it only at the start */
+            continue;
         if (!read_term(term + (strchr("!-+", sign) != NULL), &set))
             return NULL;
         if (sign == '!')

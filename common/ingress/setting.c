@@ -128,12 +128,19 @@ static void handle_mistake(const struct setting *s, const char *mistake, const c
     }
 }
 
+void setting_fail(const struct setting *s, const char *label, const char *complaint,
+                  const struct setting_results *to)
+{
+    cleanup_free char *mistake = mem_printf("%s %s", label, complaint);
+    handle_mistake(s, mistake, "", to);
+}
+
 void setting_read(const struct setting *s, const char *label, const char *text,
                   const struct setting_results *to)
 {
     cleanup_free char *word = trimmed(text), *mistake = NULL;
     if (!*word || s->meaning == HARMLESS)
-        return; /* charts write empty values for "none" */
+        return;
     if (s->meaning == UNENFORCED) {
         if (setting_is_off(word) || (s->form.choices && one_of(word, s->form.choices))) {
             cJSON_DeleteItemFromObjectCaseSensitive(to->problems, s->name);

@@ -41,7 +41,11 @@ struct setting_results {
  * empty text counts as absent. label: what messages call the setting. */
 void setting_read(const struct setting *s, const char *label, const char *text,
                   const struct setting_results *to);
-/* The same for a name that is not known. meant: the setting that it resembles, or NULL. */
+/* Treats the setting as invalid, with a message of the label and the complaint. */
+void setting_fail(const struct setting *s, const char *label, const char *complaint,
+                  const struct setting_results *to);
+/* Like setting_read(), for a name that is not known. meant: the setting that it resembles, or NULL.
+ */
 void setting_read_unknown(const struct setting *meant, const char *label, const char *text,
                           const struct setting_results *to);
 /* Like setting_read_unknown() without `meant`, but a name that sounds protective is a problem. */

@@ -313,7 +313,7 @@ end
 -- For a handshake at one of nginx's ports behind the relay.
 function gateway.own_client_rule(nginx_port, host)
     local document = state.get("gateway", build)
-    local own = document.ports[tostring(nginx_port - TLS_OFFSET)]
+    local own = next(document.clients) and document.ports[tostring(nginx_port - TLS_OFFSET)]
     return own and (document.clients[own.clients] or client_rule(document, own.listeners, host))
 end
 

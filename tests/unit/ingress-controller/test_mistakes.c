@@ -33,7 +33,11 @@ static const struct {
     {"", "@whitelist-source-range=010.0.0.0/8", "closed"},
     {"", "@denylist-source-range= , ", "closed"},
     {"", "@whitelist-source-range= 10.0.0.0/8\n::1\n", "[[\"0a000000\",8],["},
-    {"", "@whitelist-source-range=|@auth-url= |@limit-rps=", "open"},
+    {"", "@denylist-source-range=|@auth-url= |@limit-rps=", "open"},
+    {"", "@whitelist-source-range=", "closed"},
+    {"", "@allowlist-source-range= \n", "closed"},
+    {"", "@cors-allow-origin=", "\"cors-allow-origin\":[]"},
+    {"whitelist-source-range=|block-cidrs=", "", "open"},
     {"", "@Whitelist_Source_Range=10.0.0.0/8", "closed"},
     {"", "@whitelist=10.0.0.0/8", "closed"},
     {"", "@blacklist-source-range=10.0.0.0/8", "closed"},
@@ -108,7 +112,6 @@ static const struct {
     {"proxy-real-ip-cidr=10/8", "@denylist-source-range=::1", "closed"},
     {"whitelist-source-range=10/8", "", "closed"},
     {"whitelist-source-range=10/8", "@allowlist-source-range=::1", "open"},
-    {"whitelist-source-range=::1", "@whitelist-source-range=", "\"whitelist-source-range\""},
     {"globl-auth-url=http://a/", "", "closed"},
     {"global-auth-url=a", "@auth-url=http://a/", "open"},
     {"global-auth-url=http://a/", "@enable-global-auth=no", "closed"},
@@ -154,6 +157,7 @@ static const char *const cipher_lists[][2] = {
     {"HIGH:!", NULL},
     {"HIGH;", NULL},
     {"HIHG", NULL},
+    {"!aNULL:DEFAULT", NULL},
 };
 
 START_TEST(cipher_lists_select_suites)
