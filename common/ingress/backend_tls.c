@@ -1,4 +1,5 @@
 #include "common/ingress/backend_tls.h"
+#include <string.h>
 #include "common/base/mem.h"
 #include "common/json/json.h"
 
