@@ -521,17 +521,10 @@ struct controller *controller_start(const struct controller_options *o, struct e
     c->key_pairs = cJSON_CreateObject();
     c->reported = cJSON_CreateObject();
     c->used_certificates = used_objects_open(USED_CERTIFICATES);
-    /* Until the ConfigMap is known. */
-    cleanup_buf struct buf resolv_conf = {0}, warnings = {0};
-    buf_read_file(&resolv_conf, "/etc/resolv.conf", NULL);
-    global_settings_read(NULL, buf_str(&resolv_conf), &c->global, &warnings);
-    cleanup_free char *server = mem_printf("%s%s", c->global.server, c->global.tls_server);
     c->nginx = nginx_start(&(struct nginx_options){.program = o->nginx,
                                                    .configuration = o->nginx_conf,
                                                    .run_dir = o->run_dir,
                                                    .workers = o->workers,
-                                                   .http = c->global.http,
-                                                   .server = server,
                                                    .restarted = nginx_restarted,
                                                    .userdata = c},
                            err);

@@ -40,7 +40,7 @@ struct nginx {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     pid_t pid; /* 0 while it does not run */
-    bool stopping;
+    bool configured, stopping;
     atomic_uint generation;
 };
 
@@ -139,10 +139,23 @@ static int wait_for_end(pid_t pid)
     }
 }
 
+/* False: it is to stop instead. */
+static bool wait_until_configured(struct nginx *n)
+{
+    pthread_mutex_lock(&n->lock);
+    while (!n->configured && !n->stopping)
+        pthread_cond_wait(&n->changed, &n->lock);
+    bool goes_on = !n->stopping;
+    pthread_mutex_unlock(&n->lock);
+    return goes_on;
+}
+
 static void *supervise(void *arg)
 {
     struct nginx *n = arg;
     int64_t delay_ms = RESPAWN_MS;
+    if (!wait_until_configured(n))
+        return NULL;
     for (;;) {
         int64_t began = time_monotonic_ms();
         if (spawn(n)) {
@@ -205,6 +218,9 @@ bool nginx_configure(struct nginx *n, const char *http, const char *server, stru
         log_info("Reloading the nginx configuration");
         kill(n->pid, SIGHUP);
     }
+    if (!n->configured)
+        pthread_cond_broadcast(&n->changed);
+    n->configured = true;
     pthread_mutex_unlock(&n->lock);
     return true;
 }
@@ -228,7 +244,7 @@ struct nginx *nginx_start(const struct nginx_options *o, struct error **err)
     n->userdata = o->userdata;
     pthread_mutex_init(&n->lock, NULL);
     thread_cond_init(&n->changed);
-    if (!open_tls_listeners(n, err) || !nginx_configure(n, o->http, o->server, err)) {
+    if (!open_tls_listeners(n, err)) {
         nginx_free(n);
         return NULL;
     }

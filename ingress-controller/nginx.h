@@ -10,11 +10,11 @@ struct nginx_options {
     const char *configuration; /* "/etc/nginx/nginx.conf" */
     const char *run_dir;       /* "/run/ingress": its sockets and the default certificate */
     int workers;
-    const char *http, *server;         /* directives for those blocks: see nginx_configure() */
     void (*restarted)(void *userdata); /* it started anew and knows nothing; any thread */
     void *userdata;
 };
 struct nginx;
+/* The process starts with the first nginx_configure(), so it never runs without those rules. */
 struct nginx *nginx_start(const struct nginx_options *o, struct error **err);
 /* Gives it a document ("routes", "backends", "certificates"), effective from the next request on.
  */

@@ -65,9 +65,12 @@ comes_to "but only if a trusted address forwards it" '^403$' status_tls listed /
 configure 'use-proxy-protocol: "true", proxy-real-ip-cidr: 10.1.2.3, block-cidrs: 127.0.0.1'
 comes_to "the relay reads the client from the PROXY protocol" '^200 000$' relayed --haproxy-protocol
 
-configure 'block-cidrs: 10.1.2.3' own
+configure 'block-cidrs: 10.1.2.3, ssl-protocols: TLSv1.3' own
+reloads() { grep -c 'Reloading the nginx' "$WORK/controller.log"; }
 restart_controller --configmap=own
+reloads_before=$(reloads)
 comes_to "--configmap may be a name without a namespace" '^403 403 403 $' statuses
+check_equal "nginx has started with its TLS settings, and not with defaults" "000 200 $reloads_before" "$(tls_versions) $(reloads)"
 restart_controller --configmap=ingress-nginx/onw
 comes_to "if that ConfigMap is missing, nothing is served" '^503 503 503 $' statuses
 configure ''
