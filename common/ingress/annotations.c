@@ -363,6 +363,8 @@ static void check_together(struct ingress_settings *s, const cJSON *all, struct 
     if (!json_get(s->document, "allowlist-source-range") && !json_get(s->document, "whitelist-source-range") &&
         !json_get(s->document, "denylist-source-range"))
         json_remove(s->problems, INGRESS_CLIENT_ADDRESS);
+    if (json_get(s->problems, "auth-tls-secret")) /* it was to protect the host's other paths too */
+        json_set_str(s->document, "auth-tls-secret", "/invalid");
     if (s->problems->child)
         ingress_settings_close(s, s->problems->child->valuestring);
     check_passthrough(s);

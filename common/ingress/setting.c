@@ -77,11 +77,11 @@ const struct setting *setting_find_similar(const struct setting *table, size_t c
 
 static bool sounds_protective(const char *name)
 {
-    static const char *const words[] = {"auth",        "allow-",       "allowed",    "allowlist",
-                                        "whitelist",   "white-list",   "deny",       "blacklist",
-                                        "block",       "source-range", "cidr",       "limit",
-                                        "verify",      "ssl-protocol", "ssl-cipher", "mtls",
-                                        "client-cert", "modsec",       "owasp",      "waf"};
+    static const char *const words[] = {
+        "auth",   "allow-",       "allowed",    "allowlist",    "whitelist",   "white-list",
+        "deny",   "blacklist",    "block",      "source-range", "cidr",        "limit",
+        "verify", "ssl-protocol", "ssl-cipher", "mtls",         "client-cert", "modsec",
+        "owasp",  "waf",          "snip"};
     cleanup_free char *plain = plain_text(name);
     for (size_t i = 0; i < ARRAY_LEN(words); i++)
         if (strstr(plain, words[i]) && !strstr(plain, "status-code"))

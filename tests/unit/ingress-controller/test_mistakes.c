@@ -43,6 +43,7 @@ static const struct {
     {"", "@blacklist-source-range=10.0.0.0/8", "closed"},
     {"", "@block-cidrs=10.0.0.0/8", "closed"},
     {"", "@atuh-url=http://a/", "closed"},
+    {"", "@server-snipet=deny all;", "closed"},
     {"", "@limit-rsp=1", "closed"},
     {"", "@rate-limit=1", "closed"},
     {"", "@global-rate-limit=1", "closed"},

@@ -39,6 +39,7 @@ revoke bob
     host=a-optional.test ingress b-required '@auth-tls-secret: ca, @auth-tls-match-cn: CN=alice' private /required
     host=a-optional.test ingress c-other '@auth-tls-secret: other-ca' private /other
     host='' ingress any-host '@auth-tls-secret: ca' private /everywhere
+    ingress half-spelled '@auth-tls-secrt: ca' private /a && host=half-spelled.test ingress its-neighbour ''
     secret with-list ca.crt=ca.crt ca.crl=ca.crl && secret bad-list ca.crt=ca.crt ca.crl=users
     ingress revoking '@auth-tls-secret: with-list' && ingress bad-list '@auth-tls-secret: bad-list'
     ingress passed "@ssl-passthrough: 'true', $office" secure
@@ -101,6 +102,7 @@ comes_to "an event says why" '^Conflict: .*another client CA' events c-other
 ingress elsewhere '' public /only | apply && settle
 check_output "a rule for all hosts keeps its certificates on another Ingress's host" '^(403|308) 4' \
     echo "$(status elsewhere /everywhere) $(status_tls elsewhere /everywhere)"
+check_equal "a misspelled auth-tls-secret closes the whole host" "503 400" "$(status_tls half-spelled /a) $(status_tls half-spelled)"
 check_equal "ca.crl refuses a revoked certificate" "200 400" "$(as alice status_tls revoking) $(as bob status_tls revoking)"
 comes_to "ssl-passthrough serves an allowed address" '^secure' get_tls passed / --interface 10.1.2.3
 check_equal "and no other" 000 "$(status_tls passed)"
