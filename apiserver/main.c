@@ -36,6 +36,7 @@
 #include "apiserver/storage/store_check.h"
 #include "apiserver/tracing/writes.h"
 #include "apiserver/validation/common.h"
+#include "apiserver/write/write.h"
 #include "common/program/component.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -260,6 +261,8 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "How long a pod without a toleration of its own stays on a node that is not ready"},
         {"default-unreachable-toleration-seconds", FLAG_INT, &o->unreachable_seconds,
          "How long a pod without a toleration of its own stays on a node that is unreachable"},
+        {"enable-garbage-collector", FLAG_BOOL, &delete_uses_gc_finalizers,
+         "Let deletions wait for the garbage collector. Give the controller-manager the same value"},
         {"allow-privileged", FLAG_BOOL, &o->allow_privileged, "Allow privileged containers"},
         {"disable-http2-serving", FLAG_BOOL, &o->disable_http2, "Serve HTTP/1.1 only"},
         {"enable-aggregator-routing", FLAG_BOOL, &o->aggregator_routing,
@@ -276,8 +279,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {"runtime-config", FLAG_STRINGS, &o->runtime_config,
          "APIs to turn on or off, as GROUP/VERSION=true, GROUP/VERSION/RESOURCE=false or api/beta=true"},
         FLAGS_MEANINGLESS_EVERYWHERE,
-        {"enable-garbage-collector,"
-         "enable-logs-handler,permit-port-sharing,permit-address-sharing,"
+        {"enable-logs-handler,permit-port-sharing,permit-address-sharing,"
          "service-account-lookup,service-account-extend-token-expiration,shutdown-send-retry-after,"
          "watch-cache,aggregator-reject-forwarding-redirect",
          FLAG_MEANINGLESS_BOOL, NULL, NULL},

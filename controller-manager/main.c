@@ -44,6 +44,7 @@ struct flags {
     char *node_eviction_rate, *signing_cert_file, *signing_key_file;
     int64_t signing_duration_ms;
     bool leader_elect, allocate_node_cidrs, use_service_accounts, disable_force_detach;
+    bool collects_garbage;
 };
 
 struct process {
@@ -140,6 +141,14 @@ static void apply_cloud_provider(struct flags *f)
     f->controllers = mem_printf("%s,-service-lb-controller", given && *given ? given : "*");
 }
 
+static void apply_garbage_collector(struct flags *f)
+{
+    if (f->collects_garbage)
+        return;
+    cleanup_free char *given = f->controllers;
+    f->controllers = mem_printf("-garbage-collector-controller,%s", given && *given ? given : "*");
+}
+
 static bool parse_flags(int argc, char **argv, struct flags *f, struct error **err)
 {
     const struct flag table[] = {
@@ -173,6 +182,8 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         {"cloud-provider", FLAG_STRING, &f->cloud_provider,
          "external leaves LoadBalancer Services to a cloud controller manager, unless "
          "--controllers names service-lb-controller; other values are ignored"},
+        {"enable-garbage-collector", FLAG_BOOL, &f->collects_garbage,
+         "Delete objects whose owners are gone. Give the apiserver the same value"},
         {"allocate-node-cidrs", FLAG_BOOL, &f->allocate_node_cidrs, "Assign pod CIDRs to nodes"},
         {"cluster-cidr", FLAG_STRING, &f->cluster_cidr,
          "CIDR of the cluster's pods, or one for each IP family"},
@@ -268,7 +279,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         FEATURE_FLAGS,
         FLAGS_MEANINGLESS_EVERYWHERE,
         FLAGS_MEANINGLESS_FOR_CLIENTS,
-        {"configure-cloud-routes,enable-garbage-collector,enable-leader-migration,"
+        {"configure-cloud-routes,enable-leader-migration,"
          "disable-attach-detach-reconcile-sync,"
          "enable-dynamic-provisioning,enable-hostpath-provisioner",
          FLAG_MEANINGLESS_BOOL, NULL, NULL},
@@ -300,6 +311,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
     zpages_start("kube-controller-manager", table, COMPONENT_SERVER_PATHS);
     apply_single_stack_mask(f);
     apply_cloud_provider(f);
+    apply_garbage_collector(f);
     if (!f->kubeconfig)
         error_setf(err, "--kubeconfig is required");
     else if (!controller_names_are_known(f->controllers, err))
@@ -400,6 +412,7 @@ int main(int argc, char **argv)
                       .elect_name = mem_strdup("kube-controller-manager"),
                       .node_eviction_rate = mem_strdup("0.1"),
                       .leader_elect = true,
+                      .collects_garbage = true,
                       .allocate_node_cidrs = true,
                       .lease_duration_ms = 15000,
                       .renew_deadline_ms = 10000,

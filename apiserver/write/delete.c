@@ -24,6 +24,8 @@
 #define FINALIZER_ORPHAN     "orphan"
 #define FINALIZER_FOREGROUND "foregroundDeletion"
 
+bool delete_uses_gc_finalizers = true;
+
 /* --- what the client asks for --- */
 
 void delete_options_clear(struct delete_options *o)
@@ -185,6 +187,8 @@ static bool wants_foreground(const cJSON *object, const struct delete_options *o
 static void set_gc_finalizers(const struct resource *r, cJSON *object,
                               const struct delete_options *o)
 {
+    if (!delete_uses_gc_finalizers)
+        return;
     bool orphan = wants_orphans(r, object, o), foreground = wants_foreground(object, o);
     if (orphan == has_finalizer(object, FINALIZER_ORPHAN) &&
         foreground == has_finalizer(object, FINALIZER_FOREGROUND))

@@ -126,6 +126,8 @@ struct delete_options {
     bool is_unsafe; /* unsafe_delete.h */
 };
 void delete_options_clear(struct delete_options *o);
+/* --enable-garbage-collector. Without a collector, nobody would remove its finalizers. */
+extern bool delete_uses_gc_finalizers;
 bool delete_options_from_query(const char *(*get)(void *ctx, const char *name), void *ctx,
                                struct delete_options *out, struct error **err);
 /* From a parsed DeleteOptions; NULL json: none. */
