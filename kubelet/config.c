@@ -27,6 +27,7 @@ static const struct config_field fields[] = {
     {"crashLoopBackOff.maxContainerRestartPeriod", "max-container-restart-period", CONFIG_DURATION,
      false},
     {"enableDebuggingHandlers", "enable-debugging-handlers", CONFIG_BOOL, true},
+    {"enableServer", "enable-server", CONFIG_BOOL, true},
     {"enableSystemLogHandler", "enable-system-log-handler", CONFIG_BOOL, true},
     {"enableSystemLogQuery", "enable-system-log-query", CONFIG_BOOL, true},
     {"evictionHard", "eviction-hard", CONFIG_THRESHOLDS, false},
@@ -95,7 +96,7 @@ static const char unused[] =
     " containerLogMaxWorkers contentType cpuCFSQuota cpuCFSQuotaPeriod"
     " cpuManagerPolicyOptions cpuManagerReconcilePeriod cgroupsPerQOS defaultPodSysctls"
     " draManagerReconcilePeriod enableContentionProfiling enableControllerAttachDetach"
-    " enableDebugFlagsHandler enableProfilingHandler enableServer"
+    " enableDebugFlagsHandler enableProfilingHandler"
     " enforceNodeAllocatable eventBurst eventRecordQPS"
     " failSwapOn fileCheckFrequency hairpinMode"
     " httpCheckFrequency imageServiceEndpoint"
@@ -121,8 +122,6 @@ static const char *const always[] = {
     "cgroupsPerQOS",
     "true",
     "enableControllerAttachDetach",
-    "true",
-    "enableServer",
     "true",
     "failSwapOn",
     "false",

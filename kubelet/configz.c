@@ -23,7 +23,6 @@ static const char built_in[] =
     "enableControllerAttachDetach: true\n"
     "enableDebugFlagsHandler: false\n"
     "enableProfilingHandler: false\n"
-    "enableServer: true\n"
     "enforceNodeAllocatable: [pods]\n"
     "failSwapOn: false\n"
     "localStorageCapacityIsolation: true\n"

@@ -70,7 +70,7 @@ static struct {
     struct cloud_provider cloud;
     bool behind_nat, offline_restart;
     bool rotate_certificates, rotate_server_certificates;
-    bool anonymous_auth, register_node, seccomp_default;
+    bool enable_server, anonymous_auth, register_node, seccomp_default;
     int64_t images_max, pods_per_core;
     int64_t volume_stats_ms, runtime_timeout_ms;
     int64_t port, read_only_port, healthz_port, max_pods, pod_max_pids, status_update_ms, status_report_ms, lease_seconds;
@@ -119,6 +119,7 @@ static const struct flag flag_table[] = {
     {"runtime-request-timeout", FLAG_DURATION_MS, &flags.runtime_timeout_ms,
      "Time limit for requests to the container runtime, except pulls, exec and streams; twice as long for creating a sandbox"},
     {"root-dir", FLAG_STRING, &flags.root_dir, "Directory for volumes and other files of pods"},
+    {"enable-server", FLAG_BOOL, &flags.enable_server, "Serve the kubelet's API, which logs, exec and metrics need"},
     {"address", FLAG_STRING, &flags.address, "IP address for the kubelet's API"},
     {"port", FLAG_INT, &flags.port, "Port for the kubelet's API"},
     {"read-only-port", FLAG_INT, &flags.read_only_port,
@@ -271,7 +272,7 @@ static const struct flag flag_table[] = {
     FEATURE_FLAGS,
     FLAGS_MEANINGLESS_EVERYWHERE,
     {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains,"
-     "cgroups-per-qos,cpu-cfs-quota,enable-load-reader,enable-server,exit-on-lock-contention,"
+     "cgroups-per-qos,cpu-cfs-quota,enable-load-reader,exit-on-lock-contention,"
      "experimental-allocatable-ignore-eviction,fail-swap-on,kernel-memcg-notification,"
      "local-storage-capacity-isolation,log-cadvisor-usage,protect-kernel-defaults,runonce,storage-driver-secure",
      FLAG_MEANINGLESS_BOOL, NULL, NULL},
@@ -628,6 +629,8 @@ static bool start_server(struct kubelet *k, struct kube_client *client, struct e
         o.cert_file = rotated_cert;
         o.key_file = rotated_key;
     }
+    if (!flags.enable_server)
+        return server_start_read_only(k, &o, err);
     struct httpd *server = server_start(k, &o, err);
     return server && (!flags.behind_nat || tunnels_start(client, server, err));
 }
@@ -779,7 +782,7 @@ static bool run_kubelet(struct error **err)
         .reserved_cpu_milli = flags.reserved_cpu_milli,
         .cni_conf_dir = flags.cni_conf_dir,
         .cni_bin_dir = flags.cni_bin_dir,
-        .port = (int)flags.port,
+        .port = flags.enable_server ? (int)flags.port : 0,
         .status_report_ms = flags.status_report_ms,
         .status_update_ms = flags.status_update_ms,
         .lease_seconds = flags.lease_seconds,
@@ -878,6 +881,7 @@ int main(int argc, char **argv)
     flags.wait_for_policy = mem_strdup("auto");
     flags.cni_bin_dir = mem_strdup("/opt/cni/bin");
     flags.healthz_address = mem_strdup("127.0.0.1");
+    flags.enable_server = true;
     flags.register_node = true;
     flags.node_logs = true;
     flags.debugging_handlers = true;

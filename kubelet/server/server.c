@@ -497,7 +497,7 @@ static bool serve_read_only(struct kubelet *k, const struct server_options *o, s
     return listen_on(&options, o->address, o->read_only_port, err) != NULL;
 }
 
-struct httpd *server_start(struct kubelet *k, const struct server_options *o, struct error **err)
+bool server_start_read_only(struct kubelet *k, const struct server_options *o, struct error **err)
 {
     auth = server_auth_new(k, o->anonymous);
     answering = pool_new(ANSWERING_MAX);
@@ -506,7 +506,12 @@ struct httpd *server_start(struct kubelet *k, const struct server_options *o, st
     node_log_queries = o->node_log_queries;
     debugging_handlers = !o->no_debugging;
     configz = mem_strdup(o->configz);
-    if (o->read_only_port && !serve_read_only(k, o, err))
+    return !o->read_only_port || serve_read_only(k, o, err);
+}
+
+struct httpd *server_start(struct kubelet *k, const struct server_options *o, struct error **err)
+{
+    if (!server_start_read_only(k, o, err))
         return NULL;
     struct httpd_options options = {
         .cert_file = o->cert_file,

@@ -15,5 +15,7 @@ struct server_options {
     int read_only_port;  /* serves all but those to anybody, over HTTP; 0: none */
     const char *configz; /* the page of that name, or NULL */
 };
+/* Opens only the read-only port, if there is one. */
+bool server_start_read_only(struct kubelet *k, const struct server_options *o, struct error **err);
 struct httpd;
 struct httpd *server_start(struct kubelet *k, const struct server_options *o, struct error **err);
