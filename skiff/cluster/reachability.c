@@ -66,7 +66,8 @@ cJSON *reachability_other_nodes(const struct machine *machine, struct kube_clien
     cJSON *others = nodes ? cJSON_CreateArray() : NULL;
     const cJSON *node;
     cJSON_ArrayForEach (node, json_get(nodes, "items"))
-        if (node_is_ready(node) && strcmp(name_of(node), machine_name(machine)) != 0)
+        if (node_is_ready(node) && reachability_kubelet_port(node) &&
+            strcmp(name_of(node), machine_name(machine)) != 0)
             cJSON_AddItemToArray(others, copy_for_test(machine, node));
     return others;
 }

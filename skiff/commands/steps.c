@@ -6,6 +6,7 @@
 #include "skiff/base/console.h"
 #include "skiff/base/network.h"
 #include "skiff/cluster/addons.h"
+#include "skiff/cluster/reachability.h"
 #include "skiff/machine/programs.h"
 #include "skiff/machine/revision.h"
 #include "skiff/node/cni_plugins.h"
@@ -274,7 +275,8 @@ static bool own_node_is_ready(void *argument, struct error **err)
     /* After a restore or a reinstallation the Node is there before the kubelet is. */
     if ((node_is_ready(node) || !machine_awaits_pods(machine)) &&
         network_has_address(node_address(node)) &&
-        network_can_connect(node_address(node), KUBELET_PORT, NETWORK_CONNECT_MS, NULL))
+        (!reachability_kubelet_port(node) ||
+         network_can_connect(node_address(node), KUBELET_PORT, NETWORK_CONNECT_MS, NULL)))
         return true;
     cleanup_free char *log = services_log_hint(machine, "kubelet");
     error_setf(err, "the node %s is not ready; see `%s`", machine_name(machine), log);
