@@ -82,6 +82,7 @@ static const struct config_field fields[] = {
     {"systemReserved", "system-reserved", CONFIG_AMOUNTS, false},
     {"tlsCertFile", "tls-cert-file", CONFIG_TEXT, false},
     {"tlsCipherSuites", "tls-cipher-suites", CONFIG_LIST, false},
+    {"tlsCurvePreferences", "tls-curve-preferences", CONFIG_NUMBERS, false},
     {"tlsMinVersion", "tls-min-version", CONFIG_TEXT, false},
     {"tlsPrivateKeyFile", "tls-private-key-file", CONFIG_TEXT, false},
     {"userNamespaces.idsPerPod", "user-namespace-ids-per-pod", CONFIG_INT64, true},
@@ -110,7 +111,7 @@ static const char unused[] =
     " runOnce"
     " showHiddenMetricsForVersion singleProcessOOMKill"
     " staticPodURL staticPodURLHeader streamingConnectionIdleTimeout syncFrequency systemCgroups"
-    " systemReservedCgroup tlsCurvePreferences"
+    " systemReservedCgroup"
     " topologyManagerPolicy topologyManagerPolicyOptions topologyManagerScope tracing"
     " volumePluginDir ";
 

@@ -72,6 +72,8 @@ static cJSON *parse_members(enum config_value kind, const char *text)
         char *member = part->valuestring;
         if (is_map)
             json_map_set_str(result, member, cut_at(member, "=<"));
+        else if (kind == CONFIG_NUMBERS)
+            cJSON_AddItemToArray(result, cJSON_CreateNumber(strtod(member, NULL)));
         else if (kind == CONFIG_TAINTS)
             cJSON_AddItemToArray(result, parse_taint(member));
         else if (kind == CONFIG_PRIORITIES)

@@ -18,6 +18,7 @@ static const char *const go_types[] = {"string",
                                        "bool",
                                        "string",
                                        "[]string",
+                                       "[]int32",
                                        "map[string]string",
                                        "map[string]string",
                                        "[]v1beta1.ShutdownGracePeriodByPodPriority",
@@ -70,6 +71,20 @@ static bool whole_number(const cJSON *v, enum config_value kind)
            v->valuedouble >= -limit && v->valuedouble < limit;
 }
 
+static bool join_numbers(const struct config_format *format, const cJSON *v,
+                         const struct config_field *f, struct buf *out, struct error **err)
+{
+    const cJSON *e;
+    cJSON_ArrayForEach (e, v) {
+        if (!whole_number(e, CONFIG_INT32)) {
+            wrong_type(format, e, f->path, "int32", err);
+            return false;
+        }
+        buf_printf(out, "%s%.0f", out->len ? "," : "", e->valuedouble);
+    }
+    return true;
+}
+
 static bool join_taints(const cJSON *v, const struct config_field *f, struct buf *out,
                         struct error **err)
 {
@@ -113,7 +128,8 @@ static bool to_text(const struct config_format *format, const cJSON *v,
                 : f->kind == CONFIG_INT32 || f->kind == CONFIG_INT64 ? whole_number(v, f->kind)
                 : f->kind == CONFIG_FLOAT                            ? cJSON_IsNumber(v)
                 : f->kind == CONFIG_BOOL                             ? cJSON_IsBool(v)
-                : f->kind == CONFIG_LIST || f->kind == CONFIG_PRIORITIES || f->kind == CONFIG_TAINTS
+                : f->kind == CONFIG_LIST || f->kind == CONFIG_NUMBERS ||
+                        f->kind == CONFIG_PRIORITIES || f->kind == CONFIG_TAINTS
                     ? cJSON_IsArray(v)
                     : cJSON_IsObject(v);
     if (!fits) {
@@ -128,6 +144,7 @@ static bool to_text(const struct config_format *format, const cJSON *v,
         buf_adds(out, v->valuestring);
     else if (cJSON_IsArray(v) || cJSON_IsObject(v))
         return f->kind == CONFIG_PRIORITIES ? join_priorities(v, f, out, err)
+               : f->kind == CONFIG_NUMBERS  ? join_numbers(format, v, f, out, err)
                : f->kind == CONFIG_TAINTS   ? join_taints(v, f, out, err)
                                             : join(format, v, f, out, err);
     else

@@ -11,6 +11,7 @@ enum config_value {
     CONFIG_BOOL,
     CONFIG_DURATION,
     CONFIG_LIST,
+    CONFIG_NUMBERS,    /* [23, 29] is "23,29" */
     CONFIG_AMOUNTS,    /* {cpu: 100m} is "cpu=100m" */
     CONFIG_THRESHOLDS, /* {memory.available: 1Gi} is "memory.available<1Gi" */
     CONFIG_PRIORITIES, /* [{priority: 0, shutdownGracePeriodSeconds: 9}] is "0=9s" */

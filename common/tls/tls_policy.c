@@ -5,17 +5,15 @@
 #include "common/tls/tls_policy.h"
 #include <gnutls/x509.h>
 #include <stdint.h>
+#include "common/base/buf.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 
 struct tls_policy tls_policy;
 
-/* X25519 comes first: it is the one key that Go and OpenSSL send unasked, and any other would take
- * a second hello. */
-#define COMMON_PRIORITIES                                                                          \
-    "NORMAL:-GROUP-ALL:+GROUP-X25519:+GROUP-ALL:%SERVER_PRECEDENCE:-VERS-ALL:+VERS-TLS1.3"
-#define AEAD_CIPHERS ":-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305"
-#define CBC_CIPHERS  ":+AES-128-CBC:+AES-256-CBC" /* versions before 1.2 have no others */
+#define NO_ALGORITHMS ":-KX-ALL:-CIPHER-ALL:-MAC-ALL"
+#define AEAD_CIPHERS  ":-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305"
+#define CBC_CIPHERS   ":+AES-128-CBC:+AES-256-CBC" /* versions before 1.2 have no others */
 
 static const struct version {
     const char *name;
@@ -64,6 +62,17 @@ static const struct suite {
     {"TLS_RSA_WITH_RC4_128_SHA", 0x0005, "+RSA:+ARCFOUR-128:+SHA1"},
 };
 
+/* X25519 comes first: it is the one key that Go and OpenSSL send unasked, and any other would take
+ * a second hello. */
+static const struct curve {
+    const char *id, *priority;
+} curves[] = {{"29", ":+GROUP-X25519"},
+              {"23", ":+GROUP-SECP256R1"},
+              {"24", ":+GROUP-SECP384R1"},
+              {"25", ":+GROUP-SECP521R1"}};
+/* Kubernetes knows them, but Debian 12's GnuTLS does not. */
+#define HYBRID_CURVES "4587,4588,4589"
+
 /* --- the flags --- */
 
 /* NULL when the flag's value is unknown. */
@@ -89,6 +98,30 @@ static bool is_known_suite(const char *name)
     return false;
 }
 
+static bool has_curves(void)
+{
+    return tls_policy.curves && *tls_policy.curves;
+}
+
+static bool validate_curves(struct error **err)
+{
+    bool is_usable = false;
+    cleanup_free char *ids = mem_strdup(tls_policy.curves);
+    for (char *rest = ids, *id; (id = strsep(&rest, ","));) {
+        size_t i = 0;
+        while (i < ARRAY_LEN(curves) && !same_text(curves[i].id, id))
+            i++;
+        if (i == ARRAY_LEN(curves) && !one_of(id, HYBRID_CURVES)) {
+            error_setf(err, "--tls-curve-preferences: unknown curve \"%s\"", id);
+            return false;
+        }
+        is_usable |= i < ARRAY_LEN(curves);
+    }
+    if (!is_usable)
+        error_setf(err, "--tls-curve-preferences must include 23, 24, 25 or 29");
+    return is_usable;
+}
+
 bool tls_policy_validate(struct error **err)
 {
     if (!min_version()) {
@@ -98,20 +131,51 @@ bool tls_policy_validate(struct error **err)
     cleanup_free char *names = has_suites() ? mem_strdup(tls_policy.cipher_suites) : NULL;
     for (char *rest = names, *name; (name = strsep(&rest, ","));)
         if (!is_known_suite(name)) {
-            error_setf(err, "--tls-cipher-suites: Cipher suite %s not supported or doesn't exist",
-                       name);
+            error_setf(err, "Cipher suite %s not supported or doesn't exist", name);
             return false;
         }
-    return true;
+    return !has_curves() || validate_curves(err);
+}
+
+/* --- priority strings --- */
+
+/* `earlier` enables versions before 1.3. The caller frees the result. */
+static char *build_priorities(const char *earlier, const char *algorithms)
+{
+    struct buf text = {0};
+    buf_adds(&text,
+             has_curves() ? "NORMAL:-GROUP-ALL" : "NORMAL:-GROUP-ALL:+GROUP-X25519:+GROUP-ALL");
+    for (size_t i = 0; has_curves() && i < ARRAY_LEN(curves); i++)
+        if (one_of(curves[i].id, tls_policy.curves))
+            buf_adds(&text, curves[i].priority);
+    buf_printf(&text, ":%%SERVER_PRECEDENCE:-VERS-ALL%s%s%s",
+               tls_policy.without_tls13 ? "" : ":+VERS-TLS1.3", earlier, algorithms);
+    return buf_take(&text);
 }
 
 char *tls_policy_priorities(struct error **err)
 {
     if (!tls_policy_validate(err))
         return NULL;
-    if (has_suites())
-        return mem_strdup(COMMON_PRIORITIES AEAD_CIPHERS);
-    return mem_printf("%s%s%s", COMMON_PRIORITIES, min_version()->earlier, min_version()->ciphers);
+    if (has_suites() && !tls_policy.without_tls13)
+        return build_priorities("", AEAD_CIPHERS);
+    return build_priorities(min_version()->earlier, min_version()->ciphers);
+}
+
+char *tls_policy_client_priorities(struct error **err)
+{
+    if (!tls_policy_validate(err))
+        return NULL;
+    if (!has_suites() || !*min_version()->earlier)
+        return tls_policy_priorities(err);
+    cleanup_buf struct buf algorithms = {0};
+    buf_adds(&algorithms, NO_ALGORITHMS);
+    for (const struct suite *s = suites; s < suites + ARRAY_LEN(suites); s++)
+        if (s->algorithms && one_of(s->name, tls_policy.cipher_suites))
+            buf_printf(&algorithms, ":%s", s->algorithms);
+    if (!tls_policy.without_tls13 && !strstr(algorithms.data, "+AEAD"))
+        return tls_policy_priorities(err); /* TLS 1.3 alone, which needs such a cipher */
+    return build_priorities(min_version()->earlier, algorithms.data);
 }
 
 /* --- choosing a suite for one client --- */
@@ -167,16 +231,15 @@ static int choose_suite(gnutls_session_t session, unsigned type, unsigned when, 
     (void)type, (void)when, (void)incoming;
     bool offers_tls13 = false;
     gnutls_ext_raw_parse(&offers_tls13, note_tls13, hello, GNUTLS_EXT_RAW_FLAG_TLS_CLIENT_HELLO);
-    if (offers_tls13)
+    if (offers_tls13 && !tls_policy.without_tls13)
         return 0;
     bool rsa = has_rsa_certificate(session);
     for (const struct suite *s = suites; s < suites + ARRAY_LEN(suites); s++) {
         if (!s->algorithms || !one_of(s->name, tls_policy.cipher_suites) ||
             rsa == (strstr(s->name, "_ECDSA_") != NULL) || !offers_suite(hello, s->id))
             continue;
-        cleanup_free char *priorities =
-            mem_printf("%s%s:-KX-ALL:-CIPHER-ALL:-MAC-ALL:%s", COMMON_PRIORITIES,
-                       min_version()->earlier, s->algorithms);
+        cleanup_free char *algorithms = mem_printf(NO_ALGORITHMS ":%s", s->algorithms);
+        cleanup_free char *priorities = build_priorities(min_version()->earlier, algorithms);
         return gnutls_priority_set_direct(session, priorities, NULL);
     }
     return GNUTLS_E_NO_CIPHER_SUITES;
