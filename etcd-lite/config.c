@@ -10,10 +10,10 @@
 #include "common/base/text.h"
 #include "common/json/json.h"
 #include "common/program/validate_only.h"
+#include "common/tls/tls_policy.h"
 #include "etcd-lite/kv/state.h"
 #include "etcd-lite/wire/url.h"
 
-#define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
 enum { DEBUG_VERBOSITY = 4 };
 
 static void describe_tls(struct config *c)
@@ -22,8 +22,7 @@ static void describe_tls(struct config *c)
                                               .key_file = c->key_file,
                                               .ca_file = c->trusted_ca_file,
                                               .crl_file = c->client_crl_file,
-                                              .system_trust = c->client_cert_auth,
-                                              .priorities = TLS_PRIORITIES},
+                                              .system_trust = c->client_cert_auth},
                                     .required = c->client_cert_auth,
                                     .allowed = {.hostnames = c->client_allowed_hostname}};
     c->peer = (struct member_tls){
@@ -31,9 +30,26 @@ static void describe_tls(struct config *c)
                   .key_file = c->peer_key_file,
                   .ca_file = c->peer_trusted_ca_file,
                   .crl_file = c->peer_crl_file,
-                  .system_trust = true,
-                  .priorities = TLS_PRIORITIES},
+                  .system_trust = true},
         .allowed = {.common_names = c->peer_allowed_cn, .hostnames = c->peer_allowed_hostname}};
+}
+
+/* The policy counts for all ports, and for connections to other members. */
+static bool apply_tls_policy(const struct config *c, struct error **err)
+{
+    const char *min = *c->tls_min_version ? c->tls_min_version : "TLS1.2";
+    const char *max = *c->tls_max_version ? c->tls_max_version : "TLS1.3";
+    if (!one_of(min, "TLS1.2,TLS1.3") || !one_of(max, "TLS1.2,TLS1.3")) {
+        error_setf(err, "--tls-min-version and --tls-max-version must be TLS1.2 or TLS1.3");
+        return false;
+    }
+    if (strcmp(min, max) > 0) {
+        error_setf(err, "--tls-min-version must not be above --tls-max-version");
+        return false;
+    }
+    tls_policy.min_version = same_text(min, "TLS1.3") ? "VersionTLS13" : NULL;
+    tls_policy.without_tls13 = same_text(max, "TLS1.2");
+    return tls_policy_validate(err);
 }
 
 static bool apply_feature_gates(struct config *c, struct error **err)
@@ -128,6 +144,8 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
                          .listen_peer_urls = mem_strdup("http://127.0.0.1:2380"),
                          .initial_cluster_state = mem_strdup("new"),
                          .initial_cluster_token = mem_strdup("etcd-cluster"),
+                         .tls_min_version = mem_strdup("TLS1.2"),
+                         .tls_max_version = mem_strdup("TLS1.3"),
                          .heartbeat_ms = 100,
                          .election_ms = 500,
                          .max_request_bytes = 1536 * 1024,
@@ -185,6 +203,12 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
          "Comma-separated host names; a member's certificate must be valid for one of them"},
         {"peer-client-cert-auth", FLAG_BOOL, &c->peer_client_cert_auth,
          "Require certificates from other members; always on with https peer URLs"},
+        {"tls-min-version", FLAG_STRING, &c->tls_min_version,
+         "Lowest TLS version for clients and members: TLS1.2 or TLS1.3"},
+        {"tls-max-version", FLAG_STRING, &c->tls_max_version,
+         "Highest TLS version for clients and members"},
+        {"cipher-suites", FLAG_STRINGS, &tls_policy.cipher_suites,
+         "Cipher suites for TLS 1.2, by their IANA names, separated by commas"},
         {"heartbeat-interval", FLAG_INT, &c->heartbeat_ms,
          "Milliseconds between the leader's heartbeats"},
         {"election-timeout", FLAG_INT, &c->election_ms,
@@ -262,7 +286,7 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
          "snapshot-catchup-entries,experimental-snapshot-catchup-entries,"
          "warning-apply-duration,experimental-warning-apply-duration,"
          "warning-unary-request-duration,experimental-warning-unary-request-duration,"
-         "auth-token,auth-token-ttl,bcrypt-cost,cipher-suites,tls-min-version,tls-max-version,"
+         "auth-token,auth-token-ttl,bcrypt-cost,"
          "client-cert-file,client-key-file,peer-client-cert-file,peer-client-key-file,"
          "self-signed-cert-validity,cors,host-whitelist,listen-client-http-urls,wal-dir,"
          "max-concurrent-streams,raft-read-timeout,raft-write-timeout,experimental-enable-v2v3,"
@@ -289,7 +313,8 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
             "sets --data-dir.",
             err) ||
         !component_read_environment(argc, argv, flags, "ETCD_", err) ||
-        !configure_logging(c, err) || !apply_feature_gates(c, err) || !parse_retention(c, err))
+        !configure_logging(c, err) || !apply_feature_gates(c, err) ||
+        !parse_retention(c, err) || !apply_tls_policy(c, err))
         return false;
     if (!c->data_dir)
         c->data_dir = mem_printf("%s.etcd", c->name);
@@ -355,6 +380,8 @@ void config_clear(struct config *c)
                     &c->listen_metrics_urls,
                     &c->feature_gates,
                     &c->log_level,
+                    &c->tls_min_version,
+                    &c->tls_max_version,
                     &c->compaction_mode,
                     &c->compaction_retention,
                     &c->listen_peer_urls,

@@ -16,6 +16,7 @@ struct config {
     char *cert_file, *key_file, *trusted_ca_file, *client_crl_file, *client_allowed_hostname;
     char *peer_cert_file, *peer_key_file, *peer_trusted_ca_file, *peer_crl_file, *peer_allowed_cn,
         *peer_allowed_hostname;
+    char *tls_min_version, *tls_max_version;
     bool client_cert_auth, peer_client_cert_auth;
     struct client_tls client; /* made of these */
     struct member_tls peer;

@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include "common/base/mem.h"
 #include "common/tls/read_ahead.h"
+#include "common/tls/tls_policy.h"
 
 #define CHUNK 16384
 /* GnuTLS asks for a record's header and its body by themselves: small messages come in one read. */
@@ -309,8 +310,10 @@ int tls_pump_start(uv_loop_t *loop, const struct tls_end *end, int fd, const cha
     p->host = mem_strdup(host);
     p->credentials = tls_files_read(end->files, NULL);
     unsigned flags = (host ? GNUTLS_CLIENT : GNUTLS_SERVER) | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL;
-    bool ok = p->credentials && gnutls_init(&p->session, flags) >= 0 &&
-              gnutls_priority_set(p->session, p->credentials->priority) >= 0 &&
+    cleanup_free char *priorities =
+        host ? tls_policy_client_priorities(NULL) : tls_policy_priorities(NULL);
+    bool ok = p->credentials && priorities && gnutls_init(&p->session, flags) >= 0 &&
+              gnutls_priority_set_direct(p->session, priorities, NULL) >= 0 &&
               gnutls_credentials_set(p->session, GNUTLS_CRD_CERTIFICATE, p->credentials->x509) >= 0;
     if (!ok) {
         close(fd);
@@ -319,6 +322,8 @@ int tls_pump_start(uv_loop_t *loop, const struct tls_end *end, int fd, const cha
         pump_free(p);
         return -1;
     }
+    if (!host)
+        tls_policy_attach(p->session);
     gnutls_transport_set_ptr(p->session, p);
     gnutls_transport_set_pull_function(p->session, pull);
     gnutls_transport_set_pull_timeout_function(p->session, pull_timeout);
