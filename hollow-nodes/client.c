@@ -26,6 +26,9 @@ bool client_init(struct error **err)
     admin_tls = tls_client_new(config.ca_file, config.cert_file, config.key_file, config.insecure);
     node_tls =
         settings.token_prefix ? tls_client_new(config.ca_file, NULL, NULL, false) : admin_tls;
+    tls_client_set_route(admin_tls, config.proxy_url, config.server_name);
+    if (node_tls != admin_tls)
+        tls_client_set_route(node_tls, config.proxy_url, config.server_name);
     admin_http = http_client_new(admin_tls, IDLE_MAX, TIMEOUT_MS);
     node_http = http_client_new(node_tls, IDLE_MAX, TIMEOUT_MS);
     return true;

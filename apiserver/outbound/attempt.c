@@ -121,6 +121,17 @@ static bool is_loopback(const char *url)
            !strncmp(host, "[::1]", 5);
 }
 
+/* As in Go, a SOCKS proxy resolves the name, and no_proxy makes no exception. */
+static void set_proxy(struct transfer *t)
+{
+    const char *given = t->call->proxy_url;
+    bool is_socks = !strncasecmp(given, "socks5:", strlen("socks5:"));
+    cleanup_free char *url = mem_printf("%s%s", is_socks ? "socks5h" : "http", strchr(given, ':'));
+    t->curl->easy_setopt(t->attempt.easy, CURLOPT_PROXY, url);
+    t->curl->easy_setopt(t->attempt.easy, CURLOPT_PROXYPORT, is_socks ? 1080L : 80L); /* default */
+    t->curl->easy_setopt(t->attempt.easy, CURLOPT_NOPROXY, "");
+}
+
 static void set_connection(struct transfer *t)
 {
     const struct libcurl *curl = t->curl;
@@ -137,7 +148,9 @@ static void set_connection(struct transfer *t)
         t->attempt.dial = curl->slist_append(NULL, to);
         curl->easy_setopt(easy, CURLOPT_CONNECT_TO, t->attempt.dial);
     }
-    if (t->attempt.dial || c->grpc || is_loopback(t->url))
+    if (c->proxy_url)
+        set_proxy(t);
+    else if (t->attempt.dial || c->grpc || is_loopback(t->url))
         curl->easy_setopt(easy, CURLOPT_PROXY, "");
     curl->easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
     /* Without this, a call that times out during a DNS lookup makes libcurl, and so every other

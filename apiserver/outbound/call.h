@@ -9,6 +9,8 @@ struct outbound_call {
     const char *method;    /* "POST" */
     const char *url;       /* "https://name:443/path?query" */
     const char *dial;      /* "10.96.1.7:443": connected to in the place of the url's host; NULL */
+    const char *proxy_url; /* NULL: the one that the environment names, if any */
+    const char *server_name; /* which the server must prove; NULL: the url's host */
     const char *authority; /* PEM: who may vouch for the server; NULL: whom the system trusts */
     const char *cert_file, *key_file; /* what the server is shown; NULL: nothing */
     const char *cert_pem, *key_pem;   /* the same as text */

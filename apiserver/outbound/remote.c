@@ -3,6 +3,7 @@
 #include <time.h>
 #include "apiserver/outbound/outbound.h"
 #include "apiserver/schema/schema.h"
+#include "common/http/proxy.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -13,7 +14,8 @@ enum { ANSWER_MAX = 1 << 20, ATTEMPTS = 5, FIRST_PAUSE_MS = 500 };
 
 bool remote_load(struct remote *r, const char *kubeconfig, struct error **err)
 {
-    if (!kube_client_config_load(kubeconfig, &r->config, err))
+    if (!kube_client_config_load(kubeconfig, &r->config, err) ||
+        !proxy_check_url(r->config.proxy_url, err))
         return false;
     if (!r->config.ca_file)
         return true;
@@ -40,6 +42,8 @@ bool remote_post(const struct remote *r, const struct buf *body, int64_t timeout
         return false;
     struct outbound_call call = {.method = "POST",
                                  .url = c->server,
+                                 .proxy_url = c->proxy_url,
+                                 .server_name = c->server_name,
                                  .authority = c->ca_data,
                                  .insecure = c->insecure,
                                  .cert_file = c->cert_file,

@@ -7,6 +7,7 @@
 #include <strings.h>
 #include "apiserver/outbound/transfer.h"
 #include "common/base/mem.h"
+#include "common/base/names.h"
 #include "common/base/timefmt.h"
 #include "common/tls/tls_verify.h"
 #include "common/tls/credential_file.h"
@@ -60,6 +61,8 @@ static gnutls_session_t session_of(const struct transfer *t)
 /* A Service must prove its own name, also at the address to which it redirects. */
 static char *expected_host(const struct transfer *t)
 {
+    if (t->call->server_name)
+        return mem_strdup(t->call->server_name);
     cleanup_free char *host =
         transfer_url_part(t, t->call->dial ? t->call->url : t->url, CURLUPART_HOST);
     if (host && *host == '[')
@@ -89,14 +92,17 @@ static int verify_before_request(void *transfer, const char *remote_address,
 /* Go ignores the keyUsage of a server's certificate, and many that were made with openssl by hand
  * lack digitalSignature. GnuTLS fails the handshake on that unless the session is in compatibility
  * mode. The debug callback is the only one that libcurl calls between creating the session and
- * starting the handshake. */
-static int allow_any_key_usage(CURL *easy, curl_infotype type, const char *text, size_t length,
-                               void *transfer)
+ * starting the handshake, so a kubeconfig's tls-server-name is set there too. */
+static int adjust_session(CURL *easy, curl_infotype type, const char *text, size_t length,
+                          void *transfer)
 {
     (void)easy, (void)text, (void)length;
     gnutls_session_t session = type == CURLINFO_TEXT ? session_of(transfer) : NULL;
+    const char *name = ((struct transfer *)transfer)->call->server_name;
     if (session)
         gnutls_session_enable_compatibility_mode(session);
+    if (session && name && !is_ip(name, 0))
+        gnutls_server_name_set(session, GNUTLS_NAME_DNS, name, strlen(name));
     return 0;
 }
 
@@ -122,7 +128,7 @@ void attempt_set_tls(struct transfer *t)
         curl->easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
     }
     curl->easy_setopt(easy, CURLOPT_DEBUGDATA, t);
-    curl->easy_setopt(easy, CURLOPT_DEBUGFUNCTION, allow_any_key_usage);
+    curl->easy_setopt(easy, CURLOPT_DEBUGFUNCTION, adjust_session);
     curl->easy_setopt(easy, CURLOPT_VERBOSE, 1L);
     curl->easy_setopt(easy, CURLOPT_SSLCERT,
                       c->cert_pem ? credential_file_of_text(c->cert_pem)

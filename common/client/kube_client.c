@@ -12,6 +12,7 @@
 #include "common/http/connection.h"
 #include "common/http/http2_client.h"
 #include "common/http/http_client.h"
+#include "common/http/proxy.h"
 #include "common/json/json.h"
 #include "common/json/json_trimmed.h"
 #include "common/json/json_arena.h"
@@ -59,6 +60,8 @@ struct kube_client *kube_client_new(const struct kube_client_config *config, str
     k->token = mem_strdup(config->token);
     k->user_agent = mem_strdup(config->user_agent ? config->user_agent : "skiff");
     k->insecure = config->insecure;
+    k->proxy_url = mem_strdup(config->proxy_url);
+    k->server_name = mem_strdup(config->server_name);
     pthread_mutex_init(&c->lock, NULL);
     if (!k->server || !*k->server) {
         error_setf(err, "no server given");
@@ -68,13 +71,15 @@ struct kube_client *kube_client_new(const struct kube_client_config *config, str
     size_t n = strlen(k->server);
     while (n && k->server[n - 1] == '/')
         k->server[--n] = 0;
-    if (!memory_file("ca", config->ca_data, &c->ca_fd, &k->ca_file, err) ||
+    if (!proxy_check_url(k->proxy_url, err) ||
+        !memory_file("ca", config->ca_data, &c->ca_fd, &k->ca_file, err) ||
         !memory_file("cert", config->cert_data, &c->cert_fd, &k->cert_file, err) ||
         !memory_file("key", config->key_data, &c->key_fd, &k->key_file, err)) {
         kube_client_free(c);
         return NULL;
     }
     c->tls = tls_client_new(k->ca_file, k->cert_file, k->key_file, k->insecure);
+    tls_client_set_route(c->tls, k->proxy_url, k->server_name);
     c->http = http_client_new(c->tls, IDLE_MAX, IDLE_MS);
     c->watches = http2_client_new(c->tls);
     bool has_file = config->servers_file && *config->servers_file;

@@ -96,6 +96,8 @@ struct kube_client *kube_client_for_account(struct kube_client *issuer, const ch
     const struct kube_client_config config = {.server = issuer->config.server,
                                               .ca_file = issuer->config.ca_file,
                                               .insecure = issuer->config.insecure,
+                                              .proxy_url = issuer->config.proxy_url,
+                                              .server_name = issuer->config.server_name,
                                               .user_agent = user_agent};
     struct kube_client *client = kube_client_new(&config, err);
     if (!client)

@@ -1,6 +1,6 @@
 /* Finds the API server and the credentials for it: in a kubeconfig's current context, or in a pod's
  * service account. Client certificates and tokens are supported; exec plugins, auth providers and
- * proxies are ignored with a warning.
+ * passwords are ignored with a warning.
  * https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/ */
 #include "common/client/kube_client.h"
 #include <errno.h>
@@ -10,6 +10,7 @@
 #include <yaml.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 
 static void document_cleanup(yaml_document_t **d)
 {
@@ -83,11 +84,23 @@ static bool credential(yaml_document_t *d, yaml_node_t *map, const char *kubecon
     return true;
 }
 
-static void warn_of_unread(yaml_document_t *d, yaml_node_t *cluster, yaml_node_t *user, const char *path)
+/* A copy of a field that decides where connections go. A list or a map is not taken for an absent
+ * field: it yields a text that is neither a URL nor a host name. */
+static char *read_route(yaml_document_t *d, yaml_node_t *cluster, const char *key)
 {
-    static const char *const unread[] = {"proxy-url", "tls-server-name", "exec", "auth-provider", "password"};
+    const yaml_node_t *node = member(d, cluster, key);
+    if (node && node->type != YAML_SCALAR_NODE)
+        return mem_strdup("(not a string)");
+    const char *value = text(d, cluster, key);
+    return value && !one_of(value, "null,~") ? mem_strdup(value) : NULL;
+}
+
+/* Only harmless fields may be listed here: without these credentials, a client has fewer rights. */
+static void warn_of_unread(yaml_document_t *d, yaml_node_t *user, const char *path)
+{
+    static const char *const unread[] = {"exec", "auth-provider", "password"};
     for (size_t i = 0; i < ARRAY_LEN(unread); i++)
-        if (member(d, cluster, unread[i]) || member(d, user, unread[i]))
+        if (member(d, user, unread[i]))
             log_warn("A field of the kubeconfig is not supported and has no effect", "file", path, "field", unread[i]);
 }
 
@@ -115,8 +128,10 @@ static bool load_current_context(yaml_document_t *d, const char *path,
     out->server = mem_strdup(server);
     const char *insecure = text(d, cluster, "insecure-skip-tls-verify");
     out->insecure = insecure && !strcmp(insecure, "true");
+    out->proxy_url = read_route(d, cluster, "proxy-url");
+    out->server_name = read_route(d, cluster, "tls-server-name");
     yaml_node_t *user = named(d, root, "users", "user", text(d, context, "user"));
-    warn_of_unread(d, cluster, user, path);
+    warn_of_unread(d, user, path);
     if (!credential(d, cluster, path, "certificate-authority", &out->ca_data, &out->ca_file, err) ||
         !credential(d, user, path, "client-certificate", &out->cert_data, &out->cert_file, err) ||
         !credential(d, user, path, "client-key", &out->key_data, &out->key_file, err))
@@ -199,6 +214,8 @@ void kube_client_config_clear(struct kube_client_config *c)
     free(c->token_file);
     free(c->user_agent);
     free(c->servers_file);
+    free(c->server_name);
+    free_secret(c->proxy_url);
     free(c->ca_data);
     free(c->cert_data);
     free_secret(c->key_data);

@@ -21,6 +21,7 @@
 #include "common/base/mem.h"
 #include "common/tls/read_ahead.h"
 #include "common/base/timefmt.h"
+#include "common/http/proxy.h"
 #include "common/http/reverse.h"
 #include "common/tls/tls_files.h"
 #include "common/tls/tls_verify.h"
@@ -32,6 +33,7 @@ struct tls_client {
     bool insecure;
     char *bundle; /* with a server_name: the trusted CAs as PEM; NULL: the system's */
     socket_source *source;
+    char *proxy_url, *expected_name; /* of tls_client_set_route() */
 };
 
 struct tls_client *tls_client_new(const char *ca_file, const char *cert_file, const char *key_file,
@@ -51,9 +53,17 @@ struct tls_client *tls_client_new_named(const char *server_name, const char *ca_
                                         const char *cert_file, const char *key_file, bool insecure)
 {
     struct tls_files_options files = {.cert_file = cert_file, .key_file = key_file};
-    struct tls_client t = {tls_files_new(&files), mem_strdup(server_name), insecure,
-                           mem_strdup(ca_text), NULL};
+    struct tls_client t = {.files = tls_files_new(&files),
+                           .server_name = mem_strdup(server_name),
+                           .insecure = insecure,
+                           .bundle = mem_strdup(ca_text)};
     return mem_dup(&t, sizeof t);
+}
+
+void tls_client_set_route(struct tls_client *t, const char *proxy_url, const char *name)
+{
+    t->proxy_url = mem_strdup(proxy_url);
+    t->expected_name = mem_strdup(name);
 }
 
 void tls_client_set_socket_source(struct tls_client *t, socket_source *source)
@@ -68,6 +78,8 @@ void tls_client_free(struct tls_client *t)
     tls_files_free(t->files);
     free(t->server_name);
     free(t->bundle);
+    free(t->proxy_url);
+    free(t->expected_name);
     free(t);
 }
 
@@ -221,8 +233,8 @@ static int64_t deadline_of_address(const struct addrinfo *address, int64_t deadl
     return until < deadline_ms ? until : deadline_ms;
 }
 
-static bool dial(struct connection *c, const char *host, const char *port, int64_t deadline_ms,
-                 int wake_fd, struct error **err)
+static bool dial(struct connection *c, const char *host, const char *port, const char *shown,
+                 int64_t deadline_ms, int wake_fd, struct error **err)
 {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM}, *all = NULL;
     int rc = getaddrinfo(host, port, &hints, &all);
@@ -238,8 +250,45 @@ static bool dial(struct connection *c, const char *host, const char *port, int64
     }
     freeaddrinfo(all);
     if (!ok)
-        dial_error(err, "tcp", c->authority, why);
+        dial_error(err, "tcp", shown, why);
     return ok;
+}
+
+struct opening {
+    struct connection *connection;
+    const char *host, *port;
+    int64_t deadline_ms;
+    int wake_fd;
+};
+
+static bool transfer_exactly(void *opening, bool reads, void *bytes, size_t length, struct error **err)
+{
+    const struct opening *o = opening;
+    for (size_t done = 0; done < length;) {
+        char *rest = (char *)bytes + done;
+        ssize_t count = reads ? connection_read(o->connection, rest, length - done)
+                              : connection_write(o->connection, rest, length - done);
+        if (count < 0 || (!count && connection_wait(o->connection, reads ? CONNECTION_READ : CONNECTION_WRITE,
+                                                    o->deadline_ms, o->wake_fd) != CONNECTION_READY)) {
+            error_setf(err, "%s", count < 0 ? "the proxy closed the connection" : "i/o timeout");
+            return false;
+        }
+        done += (size_t)count;
+    }
+    return true;
+}
+
+static bool dial_through_proxy(struct opening *o, const char *proxy_url, struct error **err)
+{
+    cleanup_proxy struct proxy proxy = {0};
+    if (!proxy_parse(proxy_url, &proxy, err))
+        return false;
+    cleanup_free char *shown = mem_printf("%s:%s", proxy.host, proxy.port);
+    if (dial(o->connection, proxy.host, proxy.port, shown, o->deadline_ms, o->wake_fd, err) &&
+        proxy_open_tunnel(&proxy, &(struct proxy_link){transfer_exactly, o}, o->host, o->port, err))
+        return true;
+    error_wrap(err, "proxyconnect tcp");
+    return false;
 }
 
 static ssize_t pull(gnutls_transport_ptr_t transport, void *out, size_t max)
@@ -277,8 +326,8 @@ static bool verify_named_server(const struct connection *c, const struct tls_cli
 static bool start_tls(struct connection *c, struct tls_client *t, const char *host,
                       int64_t deadline_ms, int wake_fd, struct error **err)
 {
-    if (t->server_name)
-        host = t->server_name;
+    if (t->server_name || t->expected_name)
+        host = t->server_name ? t->server_name : t->expected_name;
     unsigned char address[sizeof(struct in6_addr)];
     bool numeric =
         inet_pton(AF_INET, host, address) == 1 || inet_pton(AF_INET6, host, address) == 1;
@@ -369,7 +418,10 @@ static struct connection *open_url(const char *url, struct tls_client *tls, bool
     int64_t deadline_ms = time_monotonic_ms() + timeout_ms;
     if (tls && tls->source && !tls->source(host, deadline_ms, &c->fd, err))
         return NULL;
-    if (c->fd < 0 && !dial(c, host, port ? port : secure ? "443" : "80", deadline_ms, wake_fd, err))
+    struct opening to = {c, host, port ? port : secure ? "443" : "80", deadline_ms, wake_fd};
+    if (c->fd < 0 && !(tls && tls->proxy_url
+                           ? dial_through_proxy(&to, tls->proxy_url, err)
+                           : dial(c, host, to.port, c->authority, deadline_ms, wake_fd, err)))
         return NULL;
     if (secure && !start_tls(c, tls, host, deadline_ms, wake_fd, err))
         return NULL;

@@ -19,6 +19,10 @@ struct tls_client *tls_client_new(const char *ca_file, const char *cert_file, co
  * verified as tls_verify.h describes. ca_text: PEM, or NULL. */
 struct tls_client *tls_client_new_named(const char *server_name, const char *ca_text,
                                         const char *cert_file, const char *key_file, bool insecure);
+/* A kubeconfig's proxy-url (proxy.h), through which all connections then go, with TLS or without,
+ * and its tls-server-name, which the server must prove whatever host is dialled. Either may be
+ * NULL. Call it once, before the first connection. */
+void tls_client_set_route(struct tls_client *t, const char *proxy_url, const char *name);
 /* Connections that are open stay good. */
 void tls_client_free(struct tls_client *t);
 

@@ -114,6 +114,8 @@ static bool start_tls(struct session *session, struct error **err)
     bool insecure = json_bool(cluster, "insecure-skip-tls-verify", false);
     session->tls = *name ? tls_client_new_named(name, ca.data, certificate, key, insecure)
                          : tls_client_new(ca_file, certificate, key, insecure);
+    const char *proxy = json_str_or(cluster, "proxy-url", "");
+    tls_client_set_route(session->tls, *proxy ? proxy : NULL, NULL);
     session->http = http_client_new(session->tls, IDLE_CONNECTIONS, IDLE_MS);
     session->sticky_http = http_client_new(session->tls, IDLE_CONNECTIONS, IDLE_MS);
     return true;
@@ -165,10 +167,7 @@ struct session *session_open(const struct kubeconfig_flags *flags, int timeout_m
          last--)
         *last = '\0';
     http_add_header(&session->headers, "User-Agent", "kubectl-flow/" SKIFF_VERSION);
-    if (*json_str_or(config, "cluster.proxy-url", ""))
-        error_setf(err, "the kubeconfig's proxy-url is not supported; run `kubectl proxy` and add "
-                        "--server=http://127.0.0.1:8001");
-    else if (add_impersonation(session, err) && start_tls(session, err))
+    if (add_impersonation(session, err) && start_tls(session, err))
         return session;
     session_free(session);
     return NULL;

@@ -89,6 +89,8 @@ static void render_kubeconfig(const struct kube_client_config *from, struct buf 
     json_set_str(config, "kind", "Config");
     cJSON *cluster = add_named(config, "clusters", "cluster", "default-cluster");
     json_set_str(cluster, "server", from->server);
+    json_set_str(cluster, "proxy-url", from->proxy_url);
+    json_set_str(cluster, "tls-server-name", from->server_name);
     if (from->ca_data) {
         cleanup_buf struct buf encoded = {0};
         buf_add_base64(&encoded, from->ca_data, strlen(from->ca_data));
@@ -164,6 +166,8 @@ static void use_stored_certificate(struct kube_client_config *config)
                                       .ca_file = mem_strdup(config->ca_file),
                                       .ca_data = mem_strdup(config->ca_data),
                                       .insecure = config->insecure,
+                                      .proxy_url = mem_strdup(config->proxy_url),
+                                      .server_name = mem_strdup(config->server_name),
                                       .cert_file = key_pair_path(self.options.cert_dir, PREFIX),
                                       .key_file = key_pair_path(self.options.cert_dir, PREFIX)};
     kube_client_config_clear(config);
