@@ -107,6 +107,8 @@ static void set_request(struct transfer *t)
     add_header(t, "Traceparent: ", t->traceparent);
     if (keeps_url_part(t, CURLUPART_HOST) && keeps_url_part(t, CURLUPART_SCHEME))
         add_header(t, "Authorization: Bearer ", c->token);
+    for (const char *line = c->impersonation; line && *line; line = strchr(line, '\n') + 1)
+        add_header(t, "", line);
     curl->easy_setopt(easy, CURLOPT_URL, t->url);
     curl->easy_setopt(easy, CURLOPT_CUSTOMREQUEST, t->changed_to_get ? "GET" : c->method);
     curl->easy_setopt(easy, CURLOPT_HTTPHEADER, t->attempt.headers);

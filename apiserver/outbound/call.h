@@ -11,10 +11,11 @@ struct outbound_call {
     const char *dial;      /* "10.96.1.7:443": connected to in the place of the url's host; NULL */
     const char *proxy_url; /* NULL: the one that the environment names, if any */
     const char *server_name; /* which the server must prove; NULL: the url's host */
-    const char *authority; /* PEM: who may vouch for the server; NULL: whom the system trusts */
+    const char *authority;   /* PEM: who may vouch for the server; NULL: whom the system trusts */
     const char *cert_file, *key_file; /* what the server is shown; NULL: nothing */
     const char *cert_pem, *key_pem;   /* the same as text */
     const char *token;                /* a bearer token; NULL: none */
+    const char *impersonation;        /* header lines, each with its CRLF; NULL: none */
     bool insecure;                    /* the server's certificate is not verified */
     bool grpc;                        /* HTTP/2 without TLS; body and answer are gRPC's frames */
     bool honours_retry_after; /* a 429 or 5xx with Retry-After is repeated, up to ten times */

@@ -62,6 +62,7 @@ struct kube_client *kube_client_new(const struct kube_client_config *config, str
     k->insecure = config->insecure;
     k->proxy_url = mem_strdup(config->proxy_url);
     k->server_name = mem_strdup(config->server_name);
+    k->impersonation = mem_strdup(config->impersonation ? config->impersonation : "");
     pthread_mutex_init(&c->lock, NULL);
     if (!k->server || !*k->server) {
         error_setf(err, "no server given");
@@ -256,6 +257,7 @@ static void add_headers(struct kube_client *c, const char *accept, const char *c
     http_add_header(headers, "Accept", accept);
     if (content_type)
         http_add_header(headers, "Content-Type", content_type);
+    buf_adds(headers, c->config.impersonation);
     char *authorization = kube_client_authorization(c);
     if (authorization) {
         buf_printf(headers, "%s\r\n", authorization);

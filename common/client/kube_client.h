@@ -19,8 +19,9 @@ struct kube_client_config {
     char *user_agent; /* "kubelet/v1.36.0 (linux/amd64) skiff" */
     /* Inline forms of the above (PEM; the token itself); they win over the files. */
     char *ca_data, *cert_data, *key_data, *token;
-    bool insecure; /* insecure-skip-tls-verify */
+    bool insecure;                 /* insecure-skip-tls-verify */
     char *proxy_url, *server_name; /* proxy-url and tls-server-name; may be NULL */
+    char *impersonation;           /* header lines for every request; may be NULL */
     /* A file with the URLs of the cluster's other API servers, one per line; may be NULL, and the
      * file may be missing. When the server in use refuses connections, hangs or is not ready, the
      * client moves to one that is ready. Watches then end with an error, and a request is repeated

@@ -11,6 +11,8 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/client/impersonation.h"
+#include "common/json/yaml.h"
 
 static void document_cleanup(yaml_document_t **d)
 {
@@ -84,14 +86,14 @@ static bool credential(yaml_document_t *d, yaml_node_t *map, const char *kubecon
     return true;
 }
 
-/* A copy of a field that decides where connections go. A list or a map is not taken for an absent
+/* A copy of a field that restricts the client, or NULL. A list or a map is not taken for an absent
  * field: it yields a text that is neither a URL nor a host name. */
-static char *read_route(yaml_document_t *d, yaml_node_t *cluster, const char *key)
+static char *copy_restriction(yaml_document_t *d, yaml_node_t *map, const char *key)
 {
-    const yaml_node_t *node = member(d, cluster, key);
+    const yaml_node_t *node = member(d, map, key);
     if (node && node->type != YAML_SCALAR_NODE)
         return mem_strdup("(not a string)");
-    const char *value = text(d, cluster, key);
+    const char *value = text(d, map, key);
     return value && !one_of(value, "null,~") ? mem_strdup(value) : NULL;
 }
 
@@ -104,7 +106,35 @@ static void warn_of_unread(yaml_document_t *d, yaml_node_t *user, const char *pa
             log_warn("A field of the kubeconfig is not supported and has no effect", "file", path, "field", unread[i]);
 }
 
-static bool load_current_context(yaml_document_t *d, const char *path,
+/* These fields are nested, so they are read from the file as JSON. */
+static bool read_impersonation(const struct buf *file, const char *user_name,
+                               struct kube_client_config *out, struct error **err)
+{
+    cleanup_json cJSON *root = yaml_to_json(file->data, file->len, err);
+    const cJSON *entry, *user = NULL;
+    cJSON_ArrayForEach (entry, json_get(root, "users"))
+        if (!user && same_text(json_str_or(entry, "name", ""), user_name))
+            user = json_get(entry, "user");
+    cleanup_buf struct buf headers = {0};
+    if (!root || !impersonation_add_headers(user, &headers, err))
+        return false;
+    if (!strstr(buf_str(&headers), "Impersonate-User:")) {
+        error_setf(err, "impersonation needs a user name in the field \"as\"");
+        return false;
+    }
+    out->impersonation = buf_take(&headers);
+    return true;
+}
+
+static bool impersonates(yaml_document_t *d, yaml_node_t *user)
+{
+    cleanup_free char *name = copy_restriction(d, user, "as");
+    const yaml_node_t *groups = member(d, user, "as-groups");
+    return name || (groups && groups->type == YAML_SEQUENCE_NODE &&
+                    groups->data.sequence.items.top > groups->data.sequence.items.start);
+}
+
+static bool load_current_context(yaml_document_t *d, const struct buf *file, const char *path,
                                  struct kube_client_config *out, struct error **err)
 {
     yaml_node_t *root = yaml_document_get_root_node(d);
@@ -128,8 +158,8 @@ static bool load_current_context(yaml_document_t *d, const char *path,
     out->server = mem_strdup(server);
     const char *insecure = text(d, cluster, "insecure-skip-tls-verify");
     out->insecure = insecure && !strcmp(insecure, "true");
-    out->proxy_url = read_route(d, cluster, "proxy-url");
-    out->server_name = read_route(d, cluster, "tls-server-name");
+    out->proxy_url = copy_restriction(d, cluster, "proxy-url");
+    out->server_name = copy_restriction(d, cluster, "tls-server-name");
     yaml_node_t *user = named(d, root, "users", "user", text(d, context, "user"));
     warn_of_unread(d, user, path);
     if (!credential(d, cluster, path, "certificate-authority", &out->ca_data, &out->ca_file, err) ||
@@ -139,7 +169,7 @@ static bool load_current_context(yaml_document_t *d, const char *path,
     out->token = mem_strdup(text(d, user, "token"));
     if (!out->token)
         out->token_file = resolve(path, text(d, user, "tokenFile"));
-    return true;
+    return !impersonates(d, user) || read_impersonation(file, text(d, context, "user"), out, err);
 }
 
 bool kube_client_config_load(const char *kubeconfig_path, struct kube_client_config *out, struct error **err)
@@ -161,7 +191,7 @@ bool kube_client_config_load(const char *kubeconfig_path, struct kube_client_con
                    parser.problem ? parser.problem : "malformed");
     } else {
         __attribute__((cleanup(document_cleanup))) yaml_document_t *d = &document;
-        ok = load_current_context(d, kubeconfig_path, out, err);
+        ok = load_current_context(d, &b, kubeconfig_path, out, err);
         if (!ok)
             error_wrap(err, "reading %s", kubeconfig_path);
     }
@@ -215,6 +245,7 @@ void kube_client_config_clear(struct kube_client_config *c)
     free(c->user_agent);
     free(c->servers_file);
     free(c->server_name);
+    free(c->impersonation);
     free_secret(c->proxy_url);
     free(c->ca_data);
     free(c->cert_data);

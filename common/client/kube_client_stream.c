@@ -257,14 +257,31 @@ static bool read_response(struct stream *s, struct connection *from, struct erro
     return true;
 }
 
+/* Names and values in turn, ended by NULL. They point into `lines`, which is cut up, and into `authorization`. */
+static const char **list_headers(char *lines, const char *authorization)
+{
+    size_t count = 0;
+    const char **headers = mem_alloc((strlen(lines) + 3) * sizeof *headers);
+    for (char *rest, *line = strtok_r(lines, "\r\n", &rest); line; line = strtok_r(NULL, "\r\n", &rest)) {
+        headers[count++] = strsep(&line, ":");
+        headers[count++] = line ? line + strspn(line, " ") : "";
+    }
+    if (authorization) {
+        headers[count++] = "Authorization";
+        headers[count] = strchr(authorization, ' ') + 1;
+    }
+    return headers;
+}
+
 static bool request_and_read(struct kube_client *c, struct stream *s, const char *path_and_query,
                              struct error **err)
 {
     const char *scheme = strstr(s->server->url, "://"), *prefix = scheme ? strchr(scheme + 3, '/') : NULL;
     cleanup_free char *target = mem_printf("%s%s", prefix ? prefix : "", path_and_query);
     cleanup_free char *auth = kube_client_authorization(c);
-    const char *const headers[] = {"User-Agent", c->config.user_agent, "Accept", "application/json",
-                                   auth ? "Authorization" : NULL, auth ? strchr(auth, ' ') + 1 : NULL, NULL};
+    cleanup_free char *lines = mem_printf("User-Agent: %s\r\nAccept: application/json\r\n%s", c->config.user_agent,
+                                          c->config.impersonation);
+    cleanup_free const char **headers = list_headers(lines, auth);
     const struct http2_get get = {s->server->url, target, headers, CONNECT_TIMEOUT_MS, s->event_fd};
     cleanup_connection struct connection *own = NULL;
     struct http2_stream *shared = http2_stream_open(c->watches, &get, &own, err);

@@ -50,9 +50,9 @@ int kube_client_upgrade(struct kube_client *c, const char *server, const char *p
         return -1;
     cleanup_free char *token = kube_client_authorization(c);
     cleanup_free char *request = mem_printf(
-        "GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: %s\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s%s\r\n",
-        path, connection_authority(to), c->config.user_agent, protocol, token ? token : "",
-        token ? "\r\n" : "");
+        "GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: %s\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s%s%s\r\n",
+        path, connection_authority(to), c->config.user_agent, protocol, c->config.impersonation,
+        token ? token : "", token ? "\r\n" : "");
     cleanup_buf struct buf head = {0};
     int64_t deadline_ms = time_monotonic_ms() + RESPONSE_MS;
     bool answered = send_request(to, request, deadline_ms) && read_head(to, &head, deadline_ms);

@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 #include "common/program/component.h"
 #include "common/http/http_client.h"
+#include "common/client/impersonation.h"
 #include "common/client/kube_client_internal.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -121,33 +122,6 @@ static bool start_tls(struct session *session, struct error **err)
     return true;
 }
 
-static bool add_each(struct buf *headers, const char *name, const cJSON *values)
-{
-    const cJSON *value;
-    cJSON_ArrayForEach (value, values)
-        if (!cJSON_IsString(value) || !http_add_header(headers, name, value->valuestring))
-            return false;
-    return true;
-}
-
-static bool add_impersonation(struct session *session, struct error **err)
-{
-    const cJSON *user = json_get(session->config, "user"), *extra;
-    const char *name = json_str_or(user, "as", ""), *uid = json_str_or(user, "as-uid", "");
-    bool ok = (!*name || http_add_header(&session->headers, "Impersonate-User", name)) &&
-              (!*uid || http_add_header(&session->headers, "Impersonate-Uid", uid)) &&
-              add_each(&session->headers, "Impersonate-Group", json_get(user, "as-groups"));
-    cJSON_ArrayForEach (extra, json_get(user, "as-user-extra")) {
-        cleanup_buf struct buf header = {0};
-        buf_adds(&header, "Impersonate-Extra-");
-        buf_add_urlencoded(&header, extra->string ? extra->string : "");
-        ok = ok && add_each(&session->headers, header.data, extra);
-    }
-    if (!ok)
-        error_setf(err, "the user or group to impersonate cannot be written into a header");
-    return ok;
-}
-
 struct session *session_open(const struct kubeconfig_flags *flags, int timeout_ms,
                              struct error **err)
 {
@@ -167,7 +141,8 @@ struct session *session_open(const struct kubeconfig_flags *flags, int timeout_m
          last--)
         *last = '\0';
     http_add_header(&session->headers, "User-Agent", "kubectl-flow/" SKIFF_VERSION);
-    if (add_impersonation(session, err) && start_tls(session, err))
+    if (impersonation_add_headers(json_get(config, "user"), &session->headers, err) &&
+        start_tls(session, err))
         return session;
     session_free(session);
     return NULL;
