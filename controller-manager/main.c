@@ -44,7 +44,9 @@ struct flags {
     char *node_eviction_rate, *signing_cert_file, *signing_key_file;
     int64_t signing_duration_ms;
     bool leader_elect, allocate_node_cidrs, use_service_accounts, disable_force_detach;
-    bool collects_garbage;
+    bool collects_garbage, provisions_volumes;
+    char *secondary_eviction_rate, *unhealthy_zone_threshold;
+    int64_t large_zone_nodes;
 };
 
 struct process {
@@ -227,6 +229,14 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
          "How long a new node may take to post its first status before it is marked unhealthy"},
         {"node-eviction-rate", FLAG_STRING, &f->node_eviction_rate,
          "Number of failed nodes per second, in each zone, whose pods are evicted"},
+        {"unhealthy-zone-threshold", FLAG_STRING, &f->unhealthy_zone_threshold,
+         "Fraction of failed nodes, at least three, from which a zone is unhealthy"},
+        {"secondary-node-eviction-rate", FLAG_STRING, &f->secondary_eviction_rate,
+         "Replaces --node-eviction-rate in a large zone that is unhealthy"},
+        {"large-cluster-size-threshold", FLAG_INT, &f->large_zone_nodes,
+         "Number of nodes above which a zone is large; a smaller one that is unhealthy evicts nothing"},
+        {"enable-dynamic-provisioning", FLAG_BOOL, &f->provisions_volumes,
+         "Have volumes provisioned for claims that no volume fits"},
         {"disable-force-detach-on-timeout", FLAG_BOOL, &f->disable_force_detach,
          "Do not detach a mounted volume from an unhealthy node six minutes after its pod was deleted"},
         {"terminated-pod-gc-threshold", FLAG_INT, &f->terminated_pod_gc_threshold,
@@ -281,15 +291,15 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         FLAGS_MEANINGLESS_FOR_CLIENTS,
         {"configure-cloud-routes,enable-leader-migration,"
          "disable-attach-detach-reconcile-sync,"
-         "enable-dynamic-provisioning,enable-hostpath-provisioner",
+         "enable-hostpath-provisioner",
          FLAG_MEANINGLESS_BOOL, NULL, NULL},
         {"service-account-private-key-file,cluster-name,cloud-config,"
          "leader-migration-config,cidr-allocator-type,external-cloud-volume-plugin,"
          "route-reconciliation-period,attach-detach-reconcile-sync-period,"
          "endpoint-updates-batch-period,endpointslice-updates-batch-period,"
          "max-endpoints-per-slice,mirroring-endpointslice-updates-batch-period,"
-         "mirroring-max-endpoints-per-subset,namespace-sync-period,large-cluster-size-threshold,"
-         "secondary-node-eviction-rate,unhealthy-zone-threshold,flex-volume-plugin-dir,"
+         "mirroring-max-endpoints-per-subset,namespace-sync-period,"
+         "flex-volume-plugin-dir,"
          "pv-recycler-increment-timeout-nfs,pv-recycler-minimum-timeout-hostpath,"
          "pv-recycler-minimum-timeout-nfs,pv-recycler-pod-template-filepath-hostpath,"
          "pv-recycler-pod-template-filepath-nfs,pv-recycler-timeout-increment-hostpath,"
@@ -336,6 +346,9 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
     else if (!is_amount(f->node_eviction_rate) || !is_amount(f->autoscaler_tolerance))
         error_setf(err, "--node-eviction-rate and --horizontal-pod-autoscaler-tolerance must be "
                         "numbers that are not negative");
+    else if (!is_amount(f->secondary_eviction_rate) || !is_amount(f->unhealthy_zone_threshold))
+        error_setf(err, "--secondary-node-eviction-rate and --unhealthy-zone-threshold must be "
+                        "numbers that are not negative");
     else if (f->node_cidr_mask_size < 1 || f->node_cidr_mask_size > 128 ||
              f->node_cidr_mask_size_ipv6 < 1 || f->node_cidr_mask_size_ipv6 > 128 ||
              (f->node_cidr_mask_size > 32 && f->cluster_cidr && strchr(f->cluster_cidr, '.')))
@@ -368,6 +381,10 @@ static void use_flags(const struct flags *f, struct manager_options *o)
     o->node_monitor_grace_period_ms = f->node_monitor_grace_period_ms;
     o->node_startup_grace_period_ms = f->node_startup_grace_period_ms;
     o->node_eviction_rate = strtod(f->node_eviction_rate, NULL);
+    o->secondary_eviction_rate = strtod(f->secondary_eviction_rate, NULL);
+    o->unhealthy_zone_threshold = strtod(f->unhealthy_zone_threshold, NULL);
+    o->large_zone_nodes = f->large_zone_nodes;
+    o->without_provisioning = !f->provisions_volumes;
     o->terminated_pod_gc_threshold = f->terminated_pod_gc_threshold;
     if (f->disable_force_detach)
         o->force_detach_ms = 0;
@@ -411,6 +428,10 @@ int main(int argc, char **argv)
                       .elect_namespace = mem_strdup("kube-system"),
                       .elect_name = mem_strdup("kube-controller-manager"),
                       .node_eviction_rate = mem_strdup("0.1"),
+                      .secondary_eviction_rate = mem_strdup("0.01"),
+                      .unhealthy_zone_threshold = mem_strdup("0.55"),
+                      .large_zone_nodes = p.options.large_zone_nodes,
+                      .provisions_volumes = true,
                       .leader_elect = true,
                       .collects_garbage = true,
                       .allocate_node_cidrs = true,

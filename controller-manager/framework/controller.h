@@ -89,7 +89,11 @@ struct manager_options {
         *cluster_signing_key_file;       /* PEM; NULL: nothing is signed */
     int64_t cluster_signing_duration_ms; /* the longest life of what is signed */
     int64_t node_monitor_period_ms, node_monitor_grace_period_ms, node_startup_grace_period_ms;
-    double node_eviction_rate;           /* nodes tainted NoExecute per second and zone; 0.1 */
+    double node_eviction_rate;       /* nodes tainted NoExecute per second and zone; 0.1 */
+    double unhealthy_zone_threshold; /* the share of failed nodes that makes a zone unhealthy */
+    double secondary_eviction_rate;  /* in such a zone, if it has more than large_zone_nodes */
+    int64_t large_zone_nodes;
+    bool without_provisioning;
     int64_t terminated_pod_gc_threshold; /* 12500; 0 or less: none is removed */
     int64_t pod_gc_period_ms, pod_gc_quarantine_ms;
     /* How long a node that is not ready may keep a volume that no pod needs; 0: for ever. */

@@ -129,12 +129,11 @@ enum eviction taints_evict(const cJSON *object, const cJSON *tolerations, const 
     return limited ? EVICT_LATER : EVICT_NEVER;
 }
 
-enum zone_state zone_state_of(size_t ready, size_t not_ready)
+enum zone_state zone_state_of(size_t ready, size_t not_ready, double threshold)
 {
     if (ready == 0 && not_ready > 0)
         return ZONE_FULL_DISRUPTION;
-    /* --unhealthy-zone-threshold 0.55 */
-    if (not_ready > 2 && (double)not_ready / (double)(ready + not_ready) >= 0.55)
+    if (not_ready > 2 && (double)not_ready / (double)(ready + not_ready) >= threshold)
         return ZONE_PARTIAL_DISRUPTION;
     return ZONE_NORMAL;
 }

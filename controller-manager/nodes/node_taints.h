@@ -28,4 +28,4 @@ enum eviction taints_evict(const cJSON *object, const cJSON *tolerations, const 
 bool has_no_execute_taint(const cJSON *taints);
 
 enum zone_state { ZONE_NORMAL, ZONE_PARTIAL_DISRUPTION, ZONE_FULL_DISRUPTION };
-enum zone_state zone_state_of(size_t ready, size_t not_ready);
+enum zone_state zone_state_of(size_t ready, size_t not_ready, double threshold);

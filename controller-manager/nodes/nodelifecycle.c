@@ -17,7 +17,6 @@
 #define LEASE_NAMESPACE "kube-node-lease"
 #define MONITOR_KEY     "monitor"
 #define LOST_REASON     "NodeStatusUnknown"
-enum { LARGE_ZONE = 50, LARGE_ZONE_INTERVAL_MS = 100 * 1000 };
 
 struct node_health {
     char *seen; /* what the last sign of life looked like: heartbeats and the Lease's renewal */
@@ -291,21 +290,19 @@ static void forget_gone_nodes(struct node_lifecycle *s)
 }
 
 /* How many milliseconds must pass between two NoExecute taints in a zone; -1: none at all. */
-static int64_t eviction_interval(struct node_lifecycle *s, const struct zone *z, double rate)
+static int64_t eviction_interval(struct node_lifecycle *s, const struct zone *z,
+                                 const struct manager_options *o)
 {
-    if (s->all_disrupted || rate <= 0)
-        return -1;
-    if (z->state == ZONE_PARTIAL_DISRUPTION) {
-        if (z->ready + z->not_ready <= LARGE_ZONE)
-            return -1; /* rather us than the nodes, says Kubernetes of a small zone that fails in
-                          large part */
-        return LARGE_ZONE_INTERVAL_MS;
-    }
-    return (int64_t)(1000 / rate);
+    double rate = o->node_eviction_rate;
+    /* When much of a small zone fails, the fault is more likely the control plane's. */
+    if (z->state == ZONE_PARTIAL_DISRUPTION)
+        rate = (int64_t)(z->ready + z->not_ready) > o->large_zone_nodes ? o->secondary_eviction_rate
+                                                                        : 0;
+    return s->all_disrupted || rate <= 0 ? -1 : (int64_t)(1000 / rate);
 }
 
 static void update_zones(struct node_lifecycle *s, struct kube_object **nodes, const char **ready,
-                         size_t count)
+                         size_t count, double unhealthy_threshold)
 {
     STRMAP_EACH (e, &s->zones)
         ((struct zone *)e->value)->ready = ((struct zone *)e->value)->not_ready = 0;
@@ -326,7 +323,7 @@ static void update_zones(struct node_lifecycle *s, struct kube_object **nodes, c
     bool all = true, any = false;
     STRMAP_EACH (e, &s->zones) {
         struct zone *z = e->value;
-        z->state = zone_state_of(z->ready, z->not_ready);
+        z->state = zone_state_of(z->ready, z->not_ready, unhealthy_threshold);
         all = all && (z->state == ZONE_FULL_DISRUPTION || z->ready + z->not_ready == 0);
         any = any || z->not_ready;
     }
@@ -365,7 +362,7 @@ static bool reconcile_monitor(struct controller *c, const char *key, struct erro
         ready[i] = check_node(c, &nodes.items[i]);
     if (manager_stopping(c->manager))
         return true;
-    update_zones(s, nodes.items, ready, nodes.count);
+    update_zones(s, nodes.items, ready, nodes.count, o->unhealthy_zone_threshold);
     for (size_t i = 0; i < nodes.count; i++) {
         struct kube_object *node = nodes.items[i];
         struct zone *z =
@@ -389,7 +386,7 @@ static bool reconcile_monitor(struct controller *c, const char *key, struct erro
                 set_eviction_taint(c, node, NULL);
             continue;
         }
-        int64_t interval = eviction_interval(s, z, o->node_eviction_rate);
+        int64_t interval = eviction_interval(s, z, o);
         if (!tainted && (interval < 0 || tick_ms < z->next_eviction_ms))
             continue;
         /* A rate of more than one node a period allows several in one tick. */

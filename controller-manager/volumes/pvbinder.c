@@ -258,6 +258,8 @@ static bool provision_volume(struct controller *c, cJSON **claim, const cJSON *c
                              const char *class_name, struct error **err)
 {
     struct binder *s = c->state;
+    if (manager_config(c->manager)->without_provisioning)
+        return true;
     if (!class) {
         recorder_event(s->recorder, *claim, "Warning", "ProvisioningFailed",
                        "storageclass.storage.k8s.io \"%s\" not found", class_name);

@@ -122,11 +122,12 @@ END_TEST
 
 START_TEST(zones)
 {
-    ck_assert_int_eq(zone_state_of(1, 1), ZONE_NORMAL);
-    ck_assert_int_eq(zone_state_of(0, 1), ZONE_FULL_DISRUPTION);
-    ck_assert_int_eq(zone_state_of(0, 0), ZONE_NORMAL);
-    ck_assert_int_eq(zone_state_of(2, 3), ZONE_PARTIAL_DISRUPTION);
-    ck_assert_int_eq(zone_state_of(3, 3), ZONE_NORMAL);
+    ck_assert_int_eq(zone_state_of(1, 1, 0.55), ZONE_NORMAL);
+    ck_assert_int_eq(zone_state_of(0, 1, 0.55), ZONE_FULL_DISRUPTION);
+    ck_assert_int_eq(zone_state_of(0, 0, 0.55), ZONE_NORMAL);
+    ck_assert_int_eq(zone_state_of(2, 3, 0.55), ZONE_PARTIAL_DISRUPTION);
+    ck_assert_int_eq(zone_state_of(3, 3, 0.55), ZONE_NORMAL);
+    ck_assert_int_eq(zone_state_of(3, 3, 0.5), ZONE_PARTIAL_DISRUPTION);
 }
 END_TEST
 
