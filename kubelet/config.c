@@ -14,7 +14,12 @@ static const struct config_field fields[] = {
     {"address", "address", CONFIG_TEXT, false},
     {"allowedUnsafeSysctls", "allowed-unsafe-sysctls", CONFIG_LIST, false},
     {"authentication.anonymous.enabled", "anonymous-auth", CONFIG_BOOL, true},
+    {"authentication.webhook.cacheTTL", "authentication-token-webhook-cache-ttl", CONFIG_DURATION,
+     false},
+    {"authentication.webhook.enabled", "authentication-token-webhook", CONFIG_BOOL, true},
     {"authentication.x509.clientCAFile", "client-ca-file", CONFIG_TEXT, false},
+    {"authorization.webhook.cacheAuthorizedTTL", "authorization-webhook-cache-authorized-ttl",
+     CONFIG_DURATION, false},
     {"cgroupDriver", "cgroup-driver", CONFIG_TEXT, false},
     {"cgroupRoot", "cgroup-root", CONFIG_TEXT, false},
     {"clusterDNS", "cluster-dns", CONFIG_LIST, false},
@@ -92,7 +97,7 @@ static const struct config_field fields[] = {
 
 /* Fields of Kubernetes' that have no flag here. */
 static const char unused[] =
-    " apiVersion kind authentication.webhook authorization "
+    " apiVersion kind authorization.mode authorization.webhook.cacheUnauthorizedTTL "
     "configMapAndSecretChangeDetectionStrategy"
     " containerLogMaxWorkers contentType cpuCFSQuota cpuCFSQuotaPeriod"
     " cpuManagerPolicyOptions cpuManagerReconcilePeriod cgroupsPerQOS defaultPodSysctls"
@@ -116,8 +121,6 @@ static const char unused[] =
     " volumePluginDir ";
 
 static const char *const always[] = {
-    "authentication.webhook.enabled",
-    "true",
     "authorization.mode",
     "\"Webhook\"",
     "cgroupsPerQOS",

@@ -12,9 +12,8 @@
 
 /* What the kubelet does where it has no flag, or the flag is empty. */
 static const char built_in[] =
-    "authentication: {x509: {}, webhook: {enabled: true, cacheTTL: 2m0s}}\n"
-    "authorization:\n"
-    "  {mode: Webhook, webhook: {cacheAuthorizedTTL: 5m0s, cacheUnauthorizedTTL: 30s}}\n"
+    "authentication: {x509: {}}\n"
+    "authorization: {mode: Webhook, webhook: {cacheUnauthorizedTTL: 30s}}\n"
     "cgroupsPerQOS: true\n"
     "cpuCFSQuota: true\n"
     "cpuCFSQuotaPeriod: 100ms\n"

@@ -44,6 +44,7 @@
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/static.h"
 #include "kubelet/pod/user_namespace.h"
+#include "kubelet/server/auth.h"
 #include "kubelet/server/certificate.h"
 #include "kubelet/server/server.h"
 #include "kubelet/shutdown/shutdown.h"
@@ -138,6 +139,10 @@ static const struct flag flag_table[] = {
      "CA file for verifying client certificates"},
     {"anonymous-auth", FLAG_BOOL, &flags.anonymous_auth,
      "Treat requests without credentials as the user system:anonymous instead of refusing them"},
+    {"authentication-token-webhook", FLAG_BOOL, &server_auth_settings.accepts_tokens, "Accept bearer tokens, which the API server reviews"},
+    {"authentication-token-webhook-cache-ttl", FLAG_DURATION_MS, &server_auth_settings.token_ms, "How long to cache a valid token's review"},
+    {"authorization-webhook-cache-authorized-ttl", FLAG_DURATION_MS, &server_auth_settings.allowed_ms,
+     "How long to cache the API server's \"allowed\" responses"},
     {"cgroup-root", FLAG_STRING, &flags.cgroup_root, "Parent cgroup of all pods"},
     {"cgroup-driver", FLAG_STRING, &flags.cgroup_driver,
      "Cgroup driver to use if the runtime does not report one: cgroupfs or systemd"},
@@ -271,13 +276,13 @@ static const struct flag flag_table[] = {
     {"try-pod", FLAG_BOOL, &flags.try_pod, "Let the container runtime start and remove a pod without containers, and exit"},
     FEATURE_FLAGS,
     FLAGS_MEANINGLESS_EVERYWHERE,
-    {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains,"
+    {"enable-controller-attach-detach,make-iptables-util-chains,"
      "cgroups-per-qos,cpu-cfs-quota,enable-load-reader,exit-on-lock-contention,"
      "experimental-allocatable-ignore-eviction,fail-swap-on,kernel-memcg-notification,"
      "local-storage-capacity-isolation,log-cadvisor-usage,protect-kernel-defaults,runonce,storage-driver-secure",
      FLAG_MEANINGLESS_BOOL, NULL, NULL},
-    {"authentication-token-webhook-cache-ttl,authorization-mode,"
-     "authorization-webhook-cache-authorized-ttl,authorization-webhook-cache-unauthorized-ttl,"
+    {"authorization-mode,"
+     "authorization-webhook-cache-unauthorized-ttl,"
      "container-runtime,event-burst,event-qps,file-check-frequency,kube-api-burst,"
      "kube-api-content-type,kube-api-qps,kubelet-cgroups,max-open-files,oom-score-adj,registry-burst,"
      "registry-qps,runtime-cgroups,sync-frequency,system-cgroups,"

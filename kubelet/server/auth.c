@@ -15,7 +15,8 @@
 #include "common/http/httpd_revocation.h"
 
 /* As long as Kubernetes' kubelet remembers by default. */
-enum { TOKEN_MS = 120000, ALLOWED_MS = 300000, DENIED_MS = 30000, ENTRIES_MAX = 256 };
+struct server_auth_settings server_auth_settings = {true, 120000, 300000};
+enum { DENIED_MS = 30000, ENTRIES_MAX = 256 };
 enum { REVOCABLE_MS = 1000 }; /* for a certificate that may be revoked */
 
 /* A digest of a question, and its answer. */
@@ -158,7 +159,7 @@ static cJSON *review_token(struct server_auth *a, const char *token)
     const cJSON *user = ok ? json_path(answer, "status.user") : NULL;
     unsigned char key[32];
     digest("token", token, key);
-    remember(a, key, user != NULL, user, user ? TOKEN_MS : DENIED_MS);
+    remember(a, key, user != NULL, user, user ? server_auth_settings.token_ms : DENIED_MS);
     return user ? json_dup(user) : NULL;
 }
 
@@ -168,7 +169,7 @@ static cJSON *identify(struct server_auth *a, const struct httpd_request *r, boo
 {
     *must_ask = false;
     cJSON *user = user_of_certificate(r);
-    const char *token = user ? NULL : bearer(r);
+    const char *token = user || !server_auth_settings.accepts_tokens ? NULL : bearer(r);
     if (token) {
         unsigned char key[32];
         digest("token", token, key);
@@ -251,7 +252,10 @@ static enum server_verdict authorize_subresource(struct server_auth *a, const cJ
         return SERVER_FORBIDDEN; /* not remembered: the next may be luckier */
     }
     bool ok = json_bool(answer, "status.allowed", false);
-    remember(a, key, ok, NULL, !ok ? DENIED_MS : is_revocable(user) ? REVOCABLE_MS : ALLOWED_MS);
+    int64_t allowed_ms = server_auth_settings.allowed_ms;
+    if (allowed_ms > REVOCABLE_MS && is_revocable(user))
+        allowed_ms = REVOCABLE_MS;
+    remember(a, key, ok, NULL, ok ? allowed_ms : DENIED_MS);
     return ok ? SERVER_ALLOWED : SERVER_FORBIDDEN;
 }
 

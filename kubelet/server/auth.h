@@ -7,6 +7,12 @@
 #include "common/http/httpd.h"
 #include "kubelet/kubelet.h"
 
+/* Set by flags before the server starts. */
+extern struct server_auth_settings {
+    bool accepts_tokens;
+    int64_t token_ms, allowed_ms; /* how long a successful review is cached */
+} server_auth_settings;
+
 struct server_auth;
 struct server_auth *server_auth_new(struct kubelet *k, bool anonymous);
 
