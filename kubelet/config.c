@@ -43,6 +43,7 @@ static const struct config_field fields[] = {
     {"evictionSoft", "eviction-soft", CONFIG_THRESHOLDS, false},
     {"evictionSoftGracePeriod", "eviction-soft-grace-period", CONFIG_AMOUNTS, false},
     {"failCgroupV1", "fail-cgroupv1", CONFIG_BOOL, true},
+    {"failSwapOn", "fail-swap-on", CONFIG_BOOL, true},
     {"featureGates", "feature-gates", CONFIG_GATES, false},
     {"healthzBindAddress", "healthz-bind-address", CONFIG_TEXT, false},
     {"healthzPort", "healthz-port", CONFIG_INT32, true},
@@ -58,6 +59,7 @@ static const struct config_field fields[] = {
     {"memoryReservationPolicy", "memory-reservation-policy", CONFIG_TEXT, false},
     {"memorySwap.swapBehavior", "swap-behavior", CONFIG_TEXT, false},
     {"memoryThrottlingFactor", "memory-throttling-factor", CONFIG_FLOAT, true},
+    {"mergeDefaultEvictionSettings", "merge-default-eviction-settings", CONFIG_BOOL, true},
     {"nodeLeaseDurationSeconds", "node-lease-duration-seconds", CONFIG_INT32, false},
     {"nodeStatusMaxImages", "node-status-max-images", CONFIG_INT32, true},
     {"nodeStatusReportFrequency", "node-status-report-frequency", CONFIG_DURATION, false},
@@ -104,12 +106,11 @@ static const char unused[] =
     " draManagerReconcilePeriod enableContentionProfiling enableControllerAttachDetach"
     " enableDebugFlagsHandler enableProfilingHandler"
     " enforceNodeAllocatable eventBurst eventRecordQPS"
-    " failSwapOn fileCheckFrequency hairpinMode"
+    " fileCheckFrequency hairpinMode"
     " httpCheckFrequency imageServiceEndpoint"
     " iptablesDropBit iptablesMasqueradeBit kernelMemcgNotification kubeAPIBurst kubeAPIQPS"
     " kubeReservedCgroup kubeletCgroups localStorageCapacityIsolation logging"
     " makeIPTablesUtilChains maxOpenFiles memoryManagerPolicy"
-    " mergeDefaultEvictionSettings"
     " oomScoreAdj podCIDR podLogsDir"
     " protectKernelDefaults qosReserved"
     " registryBurst registryPullQPS reservedMemory"
@@ -127,8 +128,6 @@ static const char *const always[] = {
     "true",
     "enableControllerAttachDetach",
     "true",
-    "failSwapOn",
-    "false",
     NULL,
 };
 

@@ -23,13 +23,11 @@ static const char built_in[] =
     "enableDebugFlagsHandler: false\n"
     "enableProfilingHandler: false\n"
     "enforceNodeAllocatable: [pods]\n"
-    "failSwapOn: false\n"
     "localStorageCapacityIsolation: true\n"
     "logging: {format: text}\n"
     "makeIPTablesUtilChains: false\n"
     "memoryManagerPolicy: None\n"
     "memorySwap: {}\n"
-    "mergeDefaultEvictionSettings: false\n"
     "podLogsDir: /var/log/pods\n"
     "topologyManagerPolicy: none\n";
 

@@ -44,6 +44,7 @@
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/static.h"
 #include "kubelet/pod/user_namespace.h"
+#include "kubelet/protection.h"
 #include "kubelet/server/auth.h"
 #include "kubelet/server/certificate.h"
 #include "kubelet/server/server.h"
@@ -85,7 +86,7 @@ static struct {
     char *config_dir, *memory_throttling, *memory_reservation;
     bool serialize_pulls, node_logs, node_log_queries, debugging_handlers;
     char *preview;
-    bool try_pod, fail_cgroup_v1;
+    bool try_pod, fail_cgroup_v1, fail_swap_on, merge_thresholds;
     int64_t max_restart_delay_ms;
     struct pull_policy pull_policy;
 } flags;
@@ -147,6 +148,7 @@ static const struct flag flag_table[] = {
     {"cgroup-driver", FLAG_STRING, &flags.cgroup_driver,
      "Cgroup driver to use if the runtime does not report one: cgroupfs or systemd"},
     {"fail-cgroupv1", FLAG_BOOL, &flags.fail_cgroup_v1, "Refuse to start on a machine with cgroup v1"},
+    {"fail-swap-on", FLAG_BOOL, &flags.fail_swap_on, "Refuse to start on a machine that uses swap"},
     {"max-container-restart-period", FLAG_DURATION_MS, &flags.max_restart_delay_ms,
      "Longest back-off between restarts of a container, from 1s to the default of 5m"},
     {"pod-infra-container-image", FLAG_STRING, &flags.pause_image,
@@ -212,6 +214,7 @@ static const struct flag flag_table[] = {
      "Duration of the node's Lease in seconds"},
     {"eviction-hard", FLAG_STRING, &flags.eviction.hard,
      "Thresholds below which pods are evicted immediately: signal<quantity,..."},
+    {"merge-default-eviction-settings", FLAG_BOOL, &flags.merge_thresholds, "Keep the default of each signal that --eviction-hard omits"},
     {"eviction-soft", FLAG_STRING, &flags.eviction.soft,
      "Thresholds below which pods are evicted after a grace period: signal<quantity,..."},
     {"eviction-soft-grace-period", FLAG_STRING, &flags.eviction.soft_grace,
@@ -278,7 +281,7 @@ static const struct flag flag_table[] = {
     FLAGS_MEANINGLESS_EVERYWHERE,
     {"enable-controller-attach-detach,make-iptables-util-chains,"
      "cgroups-per-qos,cpu-cfs-quota,enable-load-reader,exit-on-lock-contention,"
-     "experimental-allocatable-ignore-eviction,fail-swap-on,kernel-memcg-notification,"
+     "experimental-allocatable-ignore-eviction,kernel-memcg-notification,"
      "local-storage-capacity-isolation,log-cadvisor-usage,protect-kernel-defaults,runonce,storage-driver-secure",
      FLAG_MEANINGLESS_BOOL, NULL, NULL},
     {"authorization-mode,"
@@ -492,7 +495,12 @@ static bool check_flags(struct error **err)
         return false;
     flags.garbage.sandbox_image = flags.pause_image;
     flags.garbage.pinned_images = flags.pinned_images;
-    if (!thresholds_parse(&flags.eviction, &flags.evict.thresholds, err))
+    if (flags.merge_thresholds)
+        protection_merge_thresholds(&flags.eviction.hard);
+    if (!thresholds_parse(&flags.eviction, &flags.evict.thresholds, err) ||
+        !protection_check_reserved("--system-reserved", flags.system_reserved, err) ||
+        !protection_check_reserved("--kube-reserved", flags.kube_reserved, err) ||
+        (flags.fail_swap_on && !protection_refuse_swap("/proc/swaps", err)))
         return false;
     if (!flags.cert_dir || !*flags.cert_dir) {
         free(flags.cert_dir);
@@ -901,8 +909,7 @@ int main(int argc, char **argv)
     flags.lease_seconds = 40;
     flags.volume_stats_ms = 60000;
     flags.runtime_timeout_ms = DEFAULT_RUNTIME_TIMEOUT_MS;
-    flags.eviction.hard = mem_strdup("memory.available<100Mi,nodefs.available<10%,nodefs.inodesFree<5%,"
-                                     "imagefs.available<15%,imagefs.inodesFree<5%");
+    flags.eviction.hard = mem_strdup(DEFAULT_HARD_THRESHOLDS);
     flags.evict.transition_ms = 300000;
     flags.evict.interval_ms = 10000;
     flags.log_max_size = mem_strdup("10Mi");
