@@ -330,6 +330,10 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
             err, "--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive");
         return false;
     }
+    if (!one_of(c->initial_cluster_state, "new,existing")) {
+        error_setf(err, "--initial-cluster-state must be new or existing");
+        return false;
+    }
     if (c->bump_revision < 0 || (c->bump_revision > 0) != c->mark_compacted) {
         error_setf(
             err, "--bump-revision (a positive number) and --mark-compacted must be used together");
