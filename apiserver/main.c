@@ -27,6 +27,7 @@
 #include "apiserver/kinds/core/service_repair.h"
 #include "apiserver/kinds/core/services.h"
 #include "apiserver/object/validate.h"
+#include "apiserver/request/hsts.h"
 #include "apiserver/server/cert_dir.h"
 #include "apiserver/server/endpoint_address.h"
 #include "apiserver/server/envtest.h"
@@ -40,6 +41,7 @@
 #include "common/program/component.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/http/http2_limits.h"
 #include "common/linux/host_address.h"
 #include "common/base/text.h"
 #include "common/linux/service_notify.h"
@@ -57,7 +59,7 @@ struct options {
     char *etcd_servers, *etcd_prefix, *etcd_ca, *etcd_cert, *etcd_key;
     char *encryption_config;
     bool loads_all_first, encryption_reload, disable_http2, validate_store, print_encryption;
-    char *bind_address, *tls_cert, *tls_key, *cert_dir, *endpoint_reconciler;
+    char *bind_address, *tls_cert, *tls_key, *cert_dir, *endpoint_reconciler, *hsts;
     int64_t event_ttl_ms, not_ready_seconds, unreachable_seconds;
     int64_t compaction_ms, request_timeout_ms, max_requests, max_mutating, client_memory_mib;
     struct authentication_options authentication;
@@ -265,6 +267,10 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "Let deletions wait for the garbage collector. Give the controller-manager the same value"},
         {"allow-privileged", FLAG_BOOL, &o->allow_privileged, "Allow privileged containers"},
         {"disable-http2-serving", FLAG_BOOL, &o->disable_http2, "Serve HTTP/1.1 only"},
+        {"http2-max-streams-per-connection", FLAG_INT, &http2_streams_limit,
+         "Maximum number of concurrent requests on one connection; at most 1000, which is the default"},
+        {"strict-transport-security-directives", FLAG_STRINGS, &o->hsts,
+         "Directives for the header Strict-Transport-Security: max-age=SECONDS,includeSubDomains,preload"},
         {"enable-aggregator-routing", FLAG_BOOL, &o->aggregator_routing,
          "Reach webhooks and aggregated API servers at their Service's endpoints, not its cluster IP"},
         {"enable-metrics-api", FLAG_BOOL, &o->metrics_api,
@@ -286,7 +292,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {"apiserver-count,default-watch-cache-size,delete-collection-workers,"
          "etcd-count-metric-poll-period,etcd-db-metric-poll-interval,"
          "etcd-healthcheck-timeout,etcd-readycheck-timeout,external-hostname,goaway-chance,"
-         "http2-max-streams-per-connection,kubelet-preferred-address-types,kubelet-timeout,"
+         "kubelet-preferred-address-types,kubelet-timeout,"
          "coordinated-leadership-lease-duration,coordinated-leadership-renew-deadline,"
          "coordinated-leadership-retry-period,debug-socket-path,lease-reuse-duration-seconds,"
          "max-connection-bytes-per-sec,peer-advertise-ip,peer-advertise-port,peer-ca-file,"
@@ -295,7 +301,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "shutdown-delay-duration,storage-backend,storage-media-type,"
          "authorization-policy-file,cors-allowed-origins,egress-selector-config-file,"
          "etcd-servers-overrides,kubernetes-service-node-port,service-account-signing-endpoint,"
-         "strict-transport-security-directives,tls-sni-cert-key,watch-cache-sizes",
+         "tls-sni-cert-key,watch-cache-sizes",
          FLAG_MEANINGLESS, NULL, NULL},
         {0},
     };
@@ -314,7 +320,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         error_setf(err, "--tls-cert-file and --tls-private-key-file are needed, or --cert-dir alone");
         return false;
     }
-    if (!tls_policy_validate(err))
+    if (!tls_policy_validate(err) || !hsts_configure(o->hsts, err))
         return false;
     if (o->request_timeout_ms <= 0 || o->max_requests < 0 || o->max_mutating < 0) {
         error_setf(err, "--request-timeout must be positive, --max-requests-inflight and "

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "apiserver/object/table.h"
+#include "apiserver/request/hsts.h"
 #include "apiserver/request/request.h"
 #include "apiserver/request/spool.h"
 #include "apiserver/schema/protobuf.h"
@@ -57,6 +58,7 @@ struct httpd_request *api_answered(struct api_request *req, int status)
     add_warnings(req);
     httpd_add_header(http, "Audit-Id", req->audit_id);
     httpd_add_header(http, "Cache-Control", "no-cache, private");
+    hsts_add_header(http);
     req->status = status;
     if (req->on_answer)
         req->on_answer(req);

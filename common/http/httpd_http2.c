@@ -1,6 +1,7 @@
 /* An HTTP/2 connection of the server: moves bytes between TLS and nghttp2. Frames are only taken
  * from nghttp2 while the socket takes them, so a slow client holds its responses back at their
  * source. */
+#include "common/http/http2_limits.h"
 #include "common/http/httpd_http2.h"
 #include <string.h>
 #include "common/base/mem.h"
@@ -11,6 +12,14 @@ enum {
     WINDOW_BYTES = 1 << 20,
     TURN_MAX = 64, /* records read or sent before other clients have their turn */
 };
+
+int64_t http2_streams_limit;
+
+static uint32_t streams_max(void)
+{
+    bool is_lower = http2_streams_limit > 0 && http2_streams_limit < STREAMS_MAX;
+    return is_lower ? (uint32_t)http2_streams_limit : STREAMS_MAX;
+}
 
 void http2_start(struct httpd_connection *c)
 {
@@ -28,7 +37,7 @@ void http2_start(struct httpd_connection *c)
     nghttp2_option_del(option);
     nghttp2_session_callbacks_del(callbacks);
     const nghttp2_settings_entry settings[] = {
-        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, STREAMS_MAX},
+        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, streams_max()},
         {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW_BYTES},
     };
     nghttp2_submit_settings(s->nghttp2, NGHTTP2_FLAG_NONE, settings, ARRAY_LEN(settings));
