@@ -1,4 +1,6 @@
 #include "common/component/component_access.h"
+#include <gnutls/x509.h>
+#include <string.h>
 #include "common/json/json.h"
 #include "common/client/kube_client.h"
 #include "common/base/log.h"
@@ -30,7 +32,15 @@ enum access_verdict component_access(struct kube_client *client, const char *tok
     const cJSON *user = json_path(who, "status.user");
     if (!json_bool(who, "status.authenticated", false) || !user)
         return ACCESS_UNKNOWN_USER;
-    spec = cJSON_CreateObject();
+    return component_access_of_user(client, user, path);
+}
+
+enum access_verdict component_access_of_user(struct kube_client *client, const cJSON *user,
+                                             const char *path)
+{
+    if (json_has_str(json_get(user, "groups"), "system:masters"))
+        return ACCESS_ALLOWED; /* also while the API is down */
+    cJSON *spec = cJSON_CreateObject();
     json_map_set_str(spec, "user", json_str_or(user, "username", ""));
     json_map_set_str(spec, "uid", json_str(user, "uid"));
     if (json_get(user, "groups"))
@@ -42,4 +52,34 @@ enum access_verdict component_access(struct kube_client *client, const char *tok
     cleanup_json cJSON *may = review(client, "authorization.k8s.io/v1", "SubjectAccessReview",
                                      "/apis/authorization.k8s.io/v1/subjectaccessreviews", spec);
     return json_bool(may, "status.allowed", false) ? ACCESS_ALLOWED : ACCESS_FORBIDDEN;
+}
+
+enum { NAME_SIZE = 256 };
+
+static bool read_name(gnutls_x509_crt_t certificate, const char *oid, unsigned index,
+                      char name[NAME_SIZE])
+{
+    size_t size = NAME_SIZE;
+    return gnutls_x509_crt_get_dn_by_oid(certificate, oid, index, 0, name, &size) == 0 &&
+           strlen(name) == size;
+}
+
+cJSON *component_user_of_certificate(gnutls_session_t session)
+{
+    cJSON *user = cJSON_CreateObject(), *groups = json_ensure_array(user, "groups");
+    const gnutls_datum_t *chain = gnutls_certificate_get_peers(session, &(unsigned){0});
+    gnutls_x509_crt_t certificate;
+    char name[NAME_SIZE];
+    if (!chain || gnutls_x509_crt_init(&certificate) < 0)
+        return user;
+    if (gnutls_x509_crt_import(certificate, chain, GNUTLS_X509_FMT_DER) >= 0 &&
+        read_name(certificate, GNUTLS_OID_X520_COMMON_NAME, 0, name)) {
+        json_set_str(user, "username", name);
+        for (unsigned i = 0; read_name(certificate, GNUTLS_OID_X520_ORGANIZATION_NAME, i, name);
+             i++)
+            json_append_str(groups, name);
+        json_append_str(groups, "system:authenticated");
+    }
+    gnutls_x509_crt_deinit(certificate);
+    return user;
 }

@@ -32,7 +32,7 @@ struct component_server {
     bool (*ready)(void *userdata, struct error **why);
     void *userdata;
     struct component_page page;
-    bool has_client_ca, has_short_paths, has_zpages;
+    bool has_client_ca, authorizes_certificates, has_short_paths, has_zpages;
     char *open_paths;
 };
 
@@ -41,6 +41,7 @@ struct page_request {
     struct MHD_Connection *connection;
     const char *path;  /* of a page that needs credentials */
     const char *token; /* the connection's; NULL until the API is asked about it */
+    cJSON *user;       /* the same for the user of a certificate */
     atomic_int status; /* what came of that, or of rendering the component's own page */
     const char *value; /* of that page's parameter */
     struct buf body;
@@ -132,10 +133,11 @@ static enum MHD_Result suspend_request(struct page_request *r, void *(*work)(voi
     return MHD_YES;
 }
 
-static void *review_token(void *request)
+static void *review_access(void *request)
 {
     struct page_request *r = request;
-    enum access_verdict verdict = component_access(r->server->client, r->token, r->path);
+    enum access_verdict verdict = r->user ? component_access_of_user(r->server->client, r->user, r->path)
+                                          : component_access(r->server->client, r->token, r->path);
     resume_request(r, verdict == ACCESS_ALLOWED ? 200 : verdict == ACCESS_UNKNOWN_USER ? 401 : 403);
     return NULL;
 }
@@ -162,18 +164,23 @@ static bool lists_path(const char *patterns, const char *path)
 static enum MHD_Result serve_protected(struct page_request *r)
 {
     const struct component_server *s = r->server;
-    if (r->token)
+    if (r->token || r->user)
         return reply_protected(r, atomic_load(&r->status), "");
-    if (lists_path(s->open_paths, r->path) || !s->tls ||
-        (s->has_client_ca && tls_client_is_allowed(session_of(r->connection), NULL)))
+    if (lists_path(s->open_paths, r->path) || !s->tls)
         return reply_protected(r, 200, "");
+    if (s->has_client_ca && tls_client_is_allowed(session_of(r->connection), NULL)) {
+        if (!s->authorizes_certificates)
+            return reply_protected(r, 200, "");
+        r->user = component_user_of_certificate(session_of(r->connection));
+        return suspend_request(r, review_access);
+    }
     const char *authorization =
         MHD_lookup_connection_value(r->connection, MHD_HEADER_KIND, "Authorization");
     bool token = authorization && !strncasecmp(authorization, "Bearer ", 7);
     if (!token || !s->client)
         return reply_protected(r, 403, token ? "" : "User \\\"system:anonymous\\\" ");
     r->token = authorization + 7 + strspn(authorization + 7, " ");
-    return suspend_request(r, review_token);
+    return suspend_request(r, review_access);
 }
 
 static void *render_own_page(void *request)
@@ -247,8 +254,10 @@ static void free_request(void *server, struct MHD_Connection *connection, void *
     (void)connection;
     (void)why;
     struct page_request *r = *request;
-    if (r)
+    if (r) {
         buf_free(&r->body);
+        cJSON_Delete(r->user);
+    }
     free(r);
     *request = NULL;
 }
@@ -370,6 +379,7 @@ struct component_server *component_serve(const struct component_server_options *
     s->has_client_ca = o->client_ca_file != NULL;
     s->open_paths = mem_strdup(o->open_paths);
     s->has_zpages = o->has_zpages;
+    s->authorizes_certificates = o->authorization_kubeconfig && *o->authorization_kubeconfig;
     s->has_short_paths = o->health_port || o->ready_port;
     if ((o->port || s->has_short_paths) && !start_daemon(s, o, err)) {
         tls_files_free(s->tls);

@@ -26,6 +26,8 @@ struct component_server_options {
     const char *cert_file, *key_file, *client_ca_file;
     /* Reviews the tokens of those who read /metrics; NULL: only client certificates count. */
     struct kube_client *client;
+    /* Unless it is NULL or empty, `client` also authorizes the users of certificates. */
+    const char *authorization_kubeconfig;
     /* Paths that need no credentials, joined by commas; one that ends with "*" is a prefix. Health
      * checks never need any. May be NULL. */
     const char *open_paths;
@@ -39,6 +41,9 @@ struct component_server_options {
 #define FLAG_OPEN_PATHS(variable)                                                                  \
     {"authorization-always-allow-paths", FLAG_STRINGS, variable,                                   \
      "Paths that anybody may read besides the health checks, such as /metrics; a final * matches the rest"}
+#define FLAG_AUTHORIZATION_KUBECONFIG(variable)                                                    \
+    {"authorization-kubeconfig", FLAG_STRING, variable,                                            \
+     "If set, a client certificate alone does not open /metrics: its user needs the permission too. The API is asked with --kubeconfig"}
 /* clang-format on */
 
 struct component_server *component_serve(const struct component_server_options *o,
