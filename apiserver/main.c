@@ -284,25 +284,30 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         FEATURE_FLAGS,
         {"runtime-config", FLAG_STRINGS, &o->runtime_config,
          "APIs to turn on or off, as GROUP/VERSION=true, GROUP/VERSION/RESOURCE=false or api/beta=true"},
-        FLAGS_MEANINGLESS_EVERYWHERE,
+        FLAGS_IGNORED_EVERYWHERE,
         {"enable-logs-handler,permit-port-sharing,permit-address-sharing,"
          "service-account-lookup,service-account-extend-token-expiration,shutdown-send-retry-after,"
          "watch-cache,aggregator-reject-forwarding-redirect",
-         FLAG_MEANINGLESS_BOOL, NULL, NULL},
+         FLAG_HARMLESS_BOOL, NULL, NULL},
         {"apiserver-count,default-watch-cache-size,delete-collection-workers,"
          "etcd-count-metric-poll-period,etcd-db-metric-poll-interval,"
          "etcd-healthcheck-timeout,etcd-readycheck-timeout,external-hostname,goaway-chance,"
          "kubelet-preferred-address-types,kubelet-timeout,"
          "coordinated-leadership-lease-duration,coordinated-leadership-renew-deadline,"
          "coordinated-leadership-retry-period,debug-socket-path,lease-reuse-duration-seconds,"
-         "max-connection-bytes-per-sec,peer-advertise-ip,peer-advertise-port,peer-ca-file,"
+         "peer-advertise-ip,peer-advertise-port,peer-ca-file,"
          "shutdown-watch-termination-grace-period,storage-initialization-timeout,"
          "livez-grace-period,min-request-timeout,"
          "shutdown-delay-duration,storage-backend,storage-media-type,"
-         "authorization-policy-file,cors-allowed-origins,egress-selector-config-file,"
-         "etcd-servers-overrides,kubernetes-service-node-port,service-account-signing-endpoint,"
-         "tls-sni-cert-key,watch-cache-sizes",
-         FLAG_MEANINGLESS, NULL, NULL},
+         "authorization-policy-file,cors-allowed-origins,"
+         "kubernetes-service-node-port,"
+         "watch-cache-sizes",
+         FLAG_HARMLESS, NULL, NULL},
+        FLAG_IGNORED_SNI,
+        {"egress-selector-config-file", FLAG_PROTECTIVE, "", "The apiserver connects directly"},
+        {"etcd-servers-overrides", FLAG_PROTECTIVE, "", "All objects are kept in one store"},
+        {"max-connection-bytes-per-sec", FLAG_PROTECTIVE, "0", "Streams are not throttled"},
+        {"service-account-signing-endpoint", FLAG_PROTECTIVE, "", "The apiserver signs tokens itself"},
         {0},
     };
     if (!component_parse_flags(argc, argv, flags,

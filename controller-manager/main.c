@@ -288,12 +288,12 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         FLAG_FLOW,
         FLAG_VALIDATE_ONLY,
         FEATURE_FLAGS,
-        FLAGS_MEANINGLESS_EVERYWHERE,
-        FLAGS_MEANINGLESS_FOR_CLIENTS,
+        FLAGS_IGNORED_EVERYWHERE,
+        FLAGS_IGNORED_FOR_CLIENTS,
         {"configure-cloud-routes,enable-leader-migration,"
          "disable-attach-detach-reconcile-sync,"
          "enable-hostpath-provisioner",
-         FLAG_MEANINGLESS_BOOL, NULL, NULL},
+         FLAG_HARMLESS_BOOL, NULL, NULL},
         {"service-account-private-key-file,cluster-name,cloud-config,"
          "leader-migration-config,cidr-allocator-type,external-cloud-volume-plugin,"
          "route-reconciliation-period,attach-detach-reconcile-sync-period,"
@@ -312,7 +312,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
          "concurrent-validating-admission-policy-status-syncs,"
          "controller-start-interval,leader-elect-resource-lock,min-resync-period,"
          "mirroring-concurrent-service-endpoint-syncs,node-sync-period",
-         FLAG_MEANINGLESS, NULL, NULL},
+         FLAG_HARMLESS, NULL, NULL},
         {NULL, 0, NULL, NULL},
     };
     if (!component_parse_flags(argc, argv, table, "Runs the controllers of a Kubernetes cluster.",

@@ -9,11 +9,13 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/json/json.h"
+#include "common/program/unenforced.h"
 #include "common/program/validate_only.h"
 #include "common/tls/tls_policy.h"
 #include "etcd-lite/kv/state.h"
 #include "etcd-lite/wire/url.h"
 
+#define ANY_PEER_ADDRESS "A member with a valid certificate may connect from any address"
 enum { DEBUG_VERBOSITY = 4 };
 
 static void describe_tls(struct config *c)
@@ -270,11 +272,10 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
         {"debug,enable-log-rotation,enable-pprof,enable-v2,initial-election-tick-advance,pre-vote,"
          "socket-reuse-address,socket-reuse-port,experimental-enable-lease-checkpoint,"
          "experimental-enable-lease-checkpoint-persist,experimental-stop-grpc-service-on-defrag,"
-         "experimental-txn-mode-write-with-shared-buffer,auto-tls,peer-auto-tls,enable-grpc-gateway,"
+         "experimental-txn-mode-write-with-shared-buffer,auto-tls,peer-auto-tls,"
          "force-new-cluster,strict-reconfig-check,memory-mlock,experimental-memory-mlock,"
-         "enable-distributed-tracing,experimental-enable-distributed-tracing,"
-         "peer-skip-client-san-verification,experimental-peer-skip-client-san-verification",
-         FLAG_MEANINGLESS_BOOL, NULL, NULL},
+         "enable-distributed-tracing,experimental-enable-distributed-tracing",
+         FLAG_HARMLESS_BOOL, NULL, NULL},
         {"logger,log-format,log-outputs,log-package-levels,log-rotation-config-json,metrics,"
          "max-snapshots,max-wals,backend-batch-interval,backend-batch-limit,v2-deprecation,"
          "grpc-keepalive-interval,grpc-keepalive-min-time,grpc-keepalive-timeout,"
@@ -288,15 +289,23 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
          "warning-unary-request-duration,experimental-warning-unary-request-duration,"
          "auth-token,auth-token-ttl,bcrypt-cost,"
          "client-cert-file,client-key-file,peer-client-cert-file,peer-client-key-file,"
-         "self-signed-cert-validity,cors,host-whitelist,listen-client-http-urls,wal-dir,"
-         "max-concurrent-streams,raft-read-timeout,raft-write-timeout,experimental-enable-v2v3,"
+         "self-signed-cert-validity,cors,listen-client-http-urls,"
+         "raft-read-timeout,raft-write-timeout,experimental-enable-v2v3,"
          "discovery,discovery-fallback,discovery-proxy,discovery-srv,discovery-srv-name,"
-         "proxy,proxy-dial-timeout,proxy-failure-wait,proxy-read-timeout,proxy-refresh-interval,"
+         "proxy-dial-timeout,proxy-failure-wait,proxy-read-timeout,proxy-refresh-interval,"
          "proxy-write-timeout,distributed-tracing-address,experimental-distributed-tracing-address,"
          "distributed-tracing-instance-id,experimental-distributed-tracing-instance-id,"
          "distributed-tracing-sampling-rate,experimental-distributed-tracing-sampling-rate,"
          "distributed-tracing-service-name,experimental-distributed-tracing-service-name",
-         FLAG_MEANINGLESS, NULL, NULL},
+         FLAG_HARMLESS, NULL, NULL},
+        {"enable-grpc-gateway", FLAG_PROTECTIVE_BOOL, "true", "The API is also served as JSON"},
+        {"host-whitelist", FLAG_PROTECTIVE, "*", "Requests for any host name are served"},
+        {"max-concurrent-streams", FLAG_PROTECTIVE, "0,4294967295", "Streams are not limited"},
+        {"peer-skip-client-san-verification", FLAG_PROTECTIVE_BOOL, "true", ANY_PEER_ADDRESS},
+        {"experimental-peer-skip-client-san-verification", FLAG_PROTECTIVE_BOOL, "true",
+         ANY_PEER_ADDRESS},
+        {"proxy", FLAG_PROTECTIVE, "off", "It runs as a member, and accepts writes"},
+        {"wal-dir", FLAG_PROTECTIVE, "", "The log is kept in --data-dir"},
         {0}};
     if (!component_parse_flags(
             argc, argv, flags,
@@ -313,9 +322,12 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
             "sets --data-dir.",
             err) ||
         !component_read_environment(argc, argv, flags, "ETCD_", err) ||
-        !configure_logging(c, err) || !apply_feature_gates(c, err) ||
-        !parse_retention(c, err) || !apply_tls_policy(c, err))
+        !configure_logging(c, err) || !apply_feature_gates(c, err) || !parse_retention(c, err) ||
+        !apply_tls_policy(c, err))
         return false;
+    const char *config_file = getenv("ETCD_CONFIG_FILE");
+    if (config_file && *config_file)
+        unenforced_report("ETCD_CONFIG_FILE", "Only flags and environment variables are read");
     if (!c->data_dir)
         c->data_dir = mem_printf("%s.etcd", c->name);
     if (!c->advertise_client_urls)

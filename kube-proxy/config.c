@@ -25,7 +25,7 @@ static const struct config_field fields[] = {
     {0},
 };
 
-static const char unused[] =
+static const char harmless[] =
     " apiVersion kind bindAddressHardFail clientConnection.acceptContentTypes"
     " clientConnection.burst clientConnection.contentType clientConnection.qps configSyncPeriod"
     " conntrack enableProfiling iptables.minSyncPeriod"
@@ -53,6 +53,6 @@ const struct config_format proxy_config_format = {
     .api_version = "kubeproxy.config.k8s.io/v1alpha1",
     .kind = "KubeProxyConfiguration",
     .fields = fields,
-    .unused = unused,
+    .harmless = harmless,
     .always = always,
 };

@@ -109,16 +109,16 @@ static const struct flag flags[] = {
     FLAG_FLOW,
     FLAG_VALIDATE_ONLY,
     FEATURE_FLAGS,
-    FLAGS_MEANINGLESS_EVERYWHERE,
+    FLAGS_IGNORED_EVERYWHERE,
     {"bind-address-hard-fail,conntrack-tcp-be-liberal,ipvs-strict-arp",
-     FLAG_MEANINGLESS_BOOL, NULL, NULL},
+     FLAG_HARMLESS_BOOL, NULL, NULL},
     {"master,kube-api-qps,kube-api-burst,kube-api-content-type,config-sync-period,oom-score-adj,"
      "conntrack-max-per-core,conntrack-min,conntrack-tcp-timeout-close-wait,"
      "conntrack-tcp-timeout-established,conntrack-udp-timeout,conntrack-udp-timeout-stream,"
      "iptables-min-sync-period,iptables-sync-period,ipvs-exclude-cidrs,"
      "boot-id-file,machine-id-file,ipvs-tcp-timeout,ipvs-tcpfin-timeout,ipvs-udp-timeout,"
      "ipvs-min-sync-period,ipvs-scheduler,ipvs-sync-period,proxy-port-range,write-config-to",
-     FLAG_MEANINGLESS, NULL, NULL},
+     FLAG_HARMLESS, NULL, NULL},
     {0},
 };
 

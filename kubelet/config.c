@@ -97,22 +97,23 @@ static const struct config_field fields[] = {
     {0},
 };
 
-/* Fields of Kubernetes' that have no flag here. */
-static const char unused[] =
+/* The kubelet changes no kernel settings, as protectKernelDefaults asks, and
+ * streamingConnectionIdleTimeout has no effect in Kubernetes either. */
+static const char harmless[] =
     " apiVersion kind authorization.mode authorization.webhook.cacheUnauthorizedTTL "
     "configMapAndSecretChangeDetectionStrategy"
     " containerLogMaxWorkers contentType cpuCFSQuota cpuCFSQuotaPeriod"
-    " cpuManagerPolicyOptions cpuManagerReconcilePeriod cgroupsPerQOS defaultPodSysctls"
+    " cpuManagerReconcilePeriod cgroupsPerQOS"
     " draManagerReconcilePeriod enableContentionProfiling enableControllerAttachDetach"
     " enableDebugFlagsHandler enableProfilingHandler"
-    " enforceNodeAllocatable eventBurst eventRecordQPS"
+    " eventBurst eventRecordQPS"
     " fileCheckFrequency hairpinMode"
-    " httpCheckFrequency imageServiceEndpoint"
+    " httpCheckFrequency"
     " iptablesDropBit iptablesMasqueradeBit kernelMemcgNotification kubeAPIBurst kubeAPIQPS"
     " kubeReservedCgroup kubeletCgroups localStorageCapacityIsolation logging"
     " makeIPTablesUtilChains maxOpenFiles memoryManagerPolicy"
-    " oomScoreAdj podCIDR podLogsDir"
-    " protectKernelDefaults qosReserved"
+    " oomScoreAdj podCIDR"
+    " protectKernelDefaults"
     " registryBurst registryPullQPS reservedMemory"
     " runOnce"
     " showHiddenMetricsForVersion singleProcessOOMKill"
@@ -120,6 +121,16 @@ static const char unused[] =
     " systemReservedCgroup"
     " topologyManagerPolicy topologyManagerPolicyOptions topologyManagerScope tracing"
     " volumePluginDir ";
+
+static const struct protective_field protective[] = {
+    {"cpuManagerPolicyOptions", "", UNENFORCED_CPU_OPTIONS},
+    {"defaultPodSysctls", "", "Pods get only their own sysctls"},
+    {"enforceNodeAllocatable", "pods,none", UNENFORCED_ALLOCATABLE},
+    {"imageServiceEndpoint", CONTAINERD_ENDPOINT, UNENFORCED_IMAGE_SERVICE},
+    {"podLogsDir", "/var/log/pods", "Logs are written to /var/log/pods"},
+    {"qosReserved", "memory=0%", UNENFORCED_QOS},
+    {0},
+};
 
 static const char *const always[] = {
     "authorization.mode",
@@ -151,7 +162,8 @@ static const struct config_format format = {.program = "kubelet",
                                             .api_version = "kubelet.config.k8s.io/v1beta1",
                                             .kind = "KubeletConfiguration",
                                             .fields = fields,
-                                            .unused = unused,
+                                            .harmless = harmless,
+                                            .protective = protective,
                                             .always = always,
                                             .caveats = caveats};
 

@@ -3,6 +3,14 @@
 #pragma once
 #include "common/program/config_fields.h"
 
+#define CONTAINERD_ENDPOINT "unix:///run/containerd/containerd.sock"
+
+/* What the kubelet does instead, for protective settings that are both a flag and a field. */
+#define UNENFORCED_CPU_OPTIONS   "The CPU manager runs without options"
+#define UNENFORCED_ALLOCATABLE   "Only the pods' cgroup is limited"
+#define UNENFORCED_IMAGE_SERVICE "The container runtime pulls the images"
+#define UNENFORCED_QOS           "No memory is reserved for the higher QoS classes"
+
 /* The fields that have a flag, ended by a NULL path. */
 const struct config_field *config_list_fields(void);
 

@@ -278,27 +278,31 @@ static const struct flag flag_table[] = {
      "As --validate-only, but also print the allocatable resources and the eviction thresholds that are met, if the images are in this directory"},
     {"try-pod", FLAG_BOOL, &flags.try_pod, "Let the container runtime start and remove a pod without containers, and exit"},
     FEATURE_FLAGS,
-    FLAGS_MEANINGLESS_EVERYWHERE,
+    FLAGS_IGNORED_EVERYWHERE,
     {"enable-controller-attach-detach,make-iptables-util-chains,"
      "cgroups-per-qos,cpu-cfs-quota,enable-load-reader,exit-on-lock-contention,"
      "experimental-allocatable-ignore-eviction,kernel-memcg-notification,"
      "local-storage-capacity-isolation,log-cadvisor-usage,protect-kernel-defaults,runonce,storage-driver-secure",
-     FLAG_MEANINGLESS_BOOL, NULL, NULL},
+     FLAG_HARMLESS_BOOL, NULL, NULL},
     {"authorization-mode,"
      "authorization-webhook-cache-unauthorized-ttl,"
      "container-runtime,event-burst,event-qps,file-check-frequency,kube-api-burst,"
      "kube-api-content-type,kube-api-qps,kubelet-cgroups,max-open-files,oom-score-adj,registry-burst,"
      "registry-qps,runtime-cgroups,sync-frequency,system-cgroups,"
      "application-metrics-count-limit,boot-id-file,container-hints,containerd,containerd-namespace,"
-     "cpu-cfs-quota-period,cpu-manager-policy-options,cpu-manager-reconcile-period,enforce-node-allocatable,"
+     "cpu-cfs-quota-period,cpu-manager-reconcile-period,"
      "event-storage-age-limit,event-storage-event-limit,experimental-mounter-path,global-housekeeping-interval,"
-     "hairpin-mode,http-check-frequency,image-service-endpoint,kube-reserved-cgroup,lock-file,machine-id-file,"
+     "hairpin-mode,http-check-frequency,kube-reserved-cgroup,lock-file,machine-id-file,"
      "manifest-url,manifest-url-header,maximum-dead-containers,maximum-dead-containers-per-container,"
-     "memory-manager-policy,minimum-container-ttl-duration,pod-cidr,qos-reserved,reserved-memory,"
+     "memory-manager-policy,minimum-container-ttl-duration,pod-cidr,reserved-memory,"
      "storage-driver-buffer-duration,storage-driver-db,storage-driver-host,storage-driver-password,"
      "storage-driver-table,storage-driver-user,streaming-connection-idle-timeout,system-reserved-cgroup,"
      "topology-manager-policy,topology-manager-policy-options,topology-manager-scope,volume-plugin-dir",
-     FLAG_MEANINGLESS, NULL, NULL},
+     FLAG_HARMLESS, NULL, NULL},
+    {"cpu-manager-policy-options", FLAG_PROTECTIVE, "", UNENFORCED_CPU_OPTIONS},
+    {"enforce-node-allocatable", FLAG_PROTECTIVE, "pods,none", UNENFORCED_ALLOCATABLE},
+    {"image-service-endpoint", FLAG_PROTECTIVE, CONTAINERD_ENDPOINT, UNENFORCED_IMAGE_SERVICE},
+    {"qos-reserved", FLAG_PROTECTIVE, "memory=0%", UNENFORCED_QOS},
     {"image-gc-period", FLAG_DURATION_MS, &flags.garbage.image_interval_ms,
      "How often to run image garbage collection"},
     {0},
@@ -883,7 +887,7 @@ int main(int argc, char **argv)
     char host[256] = "";
     gethostname(host, sizeof(host) - 1);
     flags.hostname = mem_strdup(host);
-    flags.runtime = mem_strdup("unix:///run/containerd/containerd.sock");
+    flags.runtime = mem_strdup(CONTAINERD_ENDPOINT);
     flags.root_dir = mem_strdup("/var/lib/kubelet");
     flags.address = mem_strdup("0.0.0.0");
     flags.cgroup_root = mem_strdup("/");

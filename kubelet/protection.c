@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/json/json.h"
+#include "common/program/unenforced.h"
 
 void protection_merge_thresholds(char **thresholds)
 {
@@ -40,6 +41,8 @@ bool protection_check_reserved(const char *flag, const char *list, struct error 
             error_setf(err, "%s: cannot reserve \"%s\" resource", flag, name);
             return false;
         }
+        if (same_text(name, "pid") && !same_text(entry->valuestring, "pid=0"))
+            unenforced_report(flag, "No process IDs are reserved; podPidsLimit limits each pod");
     }
     return true;
 }

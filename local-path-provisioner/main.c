@@ -14,7 +14,7 @@ static const struct flag flags[] = {
     {"namespace", FLAG_STRING, &namespace, "Namespace of the ConfigMap and the helper pods"},
     {"configmap-name", FLAG_STRING, &config_map,
      "ConfigMap with config.json, setup, teardown and helperPod.yaml"},
-    {"debug", FLAG_MEANINGLESS_BOOL, NULL, NULL},
+    {"debug", FLAG_HARMLESS_BOOL, NULL, NULL},
     {0},
 };
 

@@ -22,7 +22,8 @@
 
 /* The flags, with their defaults. */
 static struct {
-    char *config, *kubeconfig, *bind_address, *cert, *key, *client_ca, *open_paths, *authorization_kubeconfig;
+    char *config, *kubeconfig, *bind_address, *cert, *key, *client_ca, *open_paths,
+        *authorization_kubeconfig;
     char *lease_name, *lease_ns, *lock;
     bool elect, only_check;
     int64_t port, lease_ms, renew_ms, retry_ms, unschedulable_ms;
@@ -70,9 +71,9 @@ static const struct flag flags[] = {
     FLAG_VALIDATE_ONLY,
     TLS_POLICY_FLAGS,
     FEATURE_FLAGS,
-    FLAGS_MEANINGLESS_EVERYWHERE,
-    FLAGS_MEANINGLESS_FOR_CLIENTS,
-    {"write-config-to", FLAG_MEANINGLESS, NULL, NULL},
+    FLAGS_IGNORED_EVERYWHERE,
+    FLAGS_IGNORED_FOR_CLIENTS,
+    {"write-config-to", FLAG_HARMLESS, NULL, NULL},
     {NULL, 0, NULL, NULL},
 };
 

@@ -13,10 +13,15 @@ enum flag_type {
     FLAG_BOOL,
     FLAG_DURATION_MS,
     FLAG_STRINGS /* repeated; comma-joined */,
-    /* Flags of Kubernetes' own component that have no meaning here: name is a list of them, joined
-     * by commas; value and help are NULL. Who gives any is told so in one line. */
-    FLAG_MEANINGLESS,
-    FLAG_MEANINGLESS_BOOL,
+    /* The others are Kubernetes' flags that are accepted and ignored, with a warning.
+     * Ignoring a harmless one leaves nothing less protected. name is a list of them, joined by
+     * commas; value and help are NULL. */
+    FLAG_HARMLESS,
+    FLAG_HARMLESS_BOOL,
+    /* One that protects access, secrets or data, or sets a limit; see unenforced.h. value is a
+     * string with its harmless values, and help says what Skiff does instead. */
+    FLAG_PROTECTIVE,
+    FLAG_PROTECTIVE_BOOL,
 };
 struct flag {
     const char *name; /* without dashes */
@@ -24,6 +29,10 @@ struct flag {
     void *value; /* char ** (owned, default set before), int64_t *, bool *, int64_t * (ms) */
     const char *help;
 };
+static inline bool flag_is_ignored(const struct flag *flag)
+{
+    return flag->type >= FLAG_HARMLESS;
+}
 bool component_parse_duration(const char *text, int64_t *ms); /* "1m30s", "500ms", "0" */
 /* Table ended by a NULL name. --help prints usage on stdout and --version the version; both end the
  * process through exit status 0 by returning false with *err NULL. An unknown flag or bad value is
@@ -31,30 +40,37 @@ bool component_parse_duration(const char *text, int64_t *ms); /* "1m30s", "500ms
 bool component_parse_flags(int argc, char **argv, const struct flag *flags, const char *description,
                            struct error **err);
 
+/* clang-format off */
 /* Rows for a component's table: what all of Kubernetes' components know and none of ours needs. */
-#define FLAGS_MEANINGLESS_EVERYWHERE                                                                                         \
-    {"profiling,contention-profiling,alsologtostderr,logtostderr,add-dir-header,one-output,skip-headers,skip-log-headers,"   \
-     "log-json-split-stream,log-text-split-stream,emulation-forward-compatible,runtime-config-emulation-forward-compatible", \
-     FLAG_MEANINGLESS_BOOL, NULL, NULL},                                                                                     \
-    {                                                                                                                        \
-        "min-compatibility-version,logging-format,log-flush-frequency,log-json-info-buffer-size,"                            \
-        "log-text-info-buffer-size,log-dir,log-file,log-file-max-size,log-backtrace-at,stderrthreshold,vmodule,"             \
-        "show-hidden-metrics-for-version,disabled-metrics,allow-metric-labels,allow-metric-labels-manifest",                 \
-            FLAG_MEANINGLESS, NULL, NULL                                                                                     \
-    }
-/* The same for those that are clients of the API and serve /metrics. */
-#define FLAGS_MEANINGLESS_FOR_CLIENTS                                                                                              \
-    {"permit-port-sharing,permit-address-sharing,authentication-skip-lookup,authentication-tolerate-lookup-failure,"               \
-     "disable-http2-serving",                                                                                                      \
-     FLAG_MEANINGLESS_BOOL, NULL, NULL},                                                                                           \
-    {                                                                                                                              \
-        "master,kube-api-qps,kube-api-burst,kube-api-content-type,cert-dir,tls-sni-cert-key,"                                      \
-        "http2-max-streams-per-connection,authentication-kubeconfig,"                                     \
-        "authentication-token-webhook-cache-ttl,authorization-webhook-cache-authorized-ttl,"                                       \
-        "authorization-webhook-cache-unauthorized-ttl,requestheader-allowed-names,requestheader-client-ca-file,"                   \
-        "requestheader-extra-headers-prefix,requestheader-group-headers,requestheader-uid-headers,requestheader-username-headers", \
-            FLAG_MEANINGLESS, NULL, NULL                                                                                           \
-    }
+#define FLAGS_IGNORED_EVERYWHERE                                                                   \
+    {"profiling,contention-profiling,alsologtostderr,logtostderr,add-dir-header,one-output,"       \
+     "skip-headers,skip-log-headers,log-json-split-stream,log-text-split-stream,"                  \
+     "emulation-forward-compatible,runtime-config-emulation-forward-compatible",                   \
+     FLAG_HARMLESS_BOOL, NULL, NULL},                                                              \
+    {"min-compatibility-version,logging-format,log-flush-frequency,log-json-info-buffer-size,"     \
+     "log-text-info-buffer-size,log-dir,log-file,log-file-max-size,log-backtrace-at,"              \
+     "stderrthreshold,vmodule,show-hidden-metrics-for-version",                                    \
+     FLAG_HARMLESS, NULL, NULL},                                                                   \
+    {"disabled-metrics", FLAG_PROTECTIVE, "", "All metrics are served"},                           \
+    {"allow-metric-labels", FLAG_PROTECTIVE, "", "Metrics show all label values"},                 \
+    {"allow-metric-labels-manifest", FLAG_PROTECTIVE, "", "Metrics show all label values"}
+#define FLAG_IGNORED_SNI                                                                           \
+    {"tls-sni-cert-key", FLAG_PROTECTIVE, "", "One certificate is served for every name"}
+/* The same for those that are clients of the API and serve /metrics. They speak no HTTP/2, cache
+ * no reviews, and trust no request headers. */
+#define FLAGS_IGNORED_FOR_CLIENTS                                                                  \
+    {"permit-port-sharing,permit-address-sharing,authentication-skip-lookup,"                      \
+     "authentication-tolerate-lookup-failure,disable-http2-serving",                               \
+     FLAG_HARMLESS_BOOL, NULL, NULL},                                                              \
+    {"master,kube-api-qps,kube-api-burst,kube-api-content-type,cert-dir,"                          \
+     "http2-max-streams-per-connection,authentication-kubeconfig,"                                 \
+     "authentication-token-webhook-cache-ttl,authorization-webhook-cache-authorized-ttl,"          \
+     "authorization-webhook-cache-unauthorized-ttl,requestheader-allowed-names,"                   \
+     "requestheader-client-ca-file,requestheader-extra-headers-prefix,"                            \
+     "requestheader-group-headers,requestheader-uid-headers,requestheader-username-headers",       \
+     FLAG_HARMLESS, NULL, NULL},                                                                   \
+    FLAG_IGNORED_SNI
+/* clang-format on */
 
 /* What else can set flags, configuration files for one: by its text, as on the command line. */
 bool component_set_flag(const struct flag *f, const char *value, struct error **err);

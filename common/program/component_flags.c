@@ -1,7 +1,7 @@
 /* Command-line flags in the manner of the Kubernetes components (pflag): --name=value or --name
- * value, with '_' and '-' alike; a boolean takes a value only after '='. Flags that have no meaning
- * here are accepted with a warning, unknown ones are errors. Environment variables can set flags as
- * in etcd; the command line wins. */
+ * value, with '_' and '-' alike; a boolean takes a value only after '='. Flags that Skiff ignores
+ * are accepted with a warning, unknown ones are errors. Environment variables can set flags as in
+ * etcd; the command line wins. */
 #include "common/program/component.h"
 #include <ctype.h>
 #include <errno.h>
@@ -14,6 +14,9 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/json/json.h"
+#include "common/program/unenforced.h"
+#include "common/program/validate_only.h"
 
 /* Compares a flag's name with what was typed ('_' and '-' alike), up to n characters of the latter. */
 static bool name_matches(const char *name, const char *typed, size_t n)
@@ -29,14 +32,19 @@ static bool name_matches(const char *name, const char *typed, size_t n)
     return true;
 }
 
-static bool is_meaningless(const struct flag *f)
+static bool is_protective(const struct flag *f)
 {
-    return f->type == FLAG_MEANINGLESS || f->type == FLAG_MEANINGLESS_BOOL;
+    return f->type == FLAG_PROTECTIVE || f->type == FLAG_PROTECTIVE_BOOL;
+}
+
+static bool is_boolean(const struct flag *f)
+{
+    return f->type == FLAG_BOOL || f->type == FLAG_HARMLESS_BOOL || f->type == FLAG_PROTECTIVE_BOOL;
 }
 
 static bool flag_matches(const struct flag *f, const char *typed, size_t n)
 {
-    if (!is_meaningless(f))
+    if (!flag_is_ignored(f))
         return name_matches(f->name, typed, n);
     cleanup_free char *names = mem_strdup(f->name);
     char *save = NULL;
@@ -114,8 +122,10 @@ bool component_set_flag(const struct flag *f, const char *value, struct error **
         ok = component_parse_duration(value, f->value);
         wanted = "a duration like \"1m30s\"";
         break;
-    case FLAG_MEANINGLESS:
-    case FLAG_MEANINGLESS_BOOL:
+    case FLAG_HARMLESS:
+    case FLAG_HARMLESS_BOOL:
+    case FLAG_PROTECTIVE:
+    case FLAG_PROTECTIVE_BOOL:
         return true;
     }
     if (!ok)
@@ -135,8 +145,10 @@ static const char *type_text(enum flag_type type)
     case FLAG_DURATION_MS:
         return " duration";
     case FLAG_BOOL:
-    case FLAG_MEANINGLESS:
-    case FLAG_MEANINGLESS_BOOL:
+    case FLAG_HARMLESS:
+    case FLAG_HARMLESS_BOOL:
+    case FLAG_PROTECTIVE:
+    case FLAG_PROTECTIVE_BOOL:
         break;
     }
     return "";
@@ -161,11 +173,11 @@ static void print_default(const struct flag *f)
     }
 }
 
-static void print_ignored(const struct flag *flags)
+static void print_harmless(const struct flag *flags)
 {
-    const char *heading = "\nKubernetes flags that are accepted and ignored, with a warning:\n";
+    const char *heading = "\nHarmless Kubernetes flags that are accepted and ignored, with a warning:\n";
     for (const struct flag *f = flags; f->name; f++) {
-        if (!is_meaningless(f))
+        if (!flag_is_ignored(f) || is_protective(f))
             continue;
         fputs(heading, stdout);
         heading = "";
@@ -177,12 +189,43 @@ static void print_ignored(const struct flag *flags)
     }
 }
 
+static void print_protective(const struct flag *flags)
+{
+    const char *heading = "\nProtective Kubernetes flags that are accepted and ignored; `skiff status` reports them:\n";
+    for (const struct flag *f = flags; f->name; f++) {
+        if (!is_protective(f))
+            continue;
+        const char *harmless = f->value;
+        printf("%s      --%s\n            %s", heading, f->name, f->help);
+        printf(*harmless ? " (harmless: %s)\n" : "%s\n", harmless);
+        heading = "";
+    }
+}
+
+static bool asks_for_protection(const struct flag *f, const char *value)
+{
+    bool on;
+    if (f->type == FLAG_PROTECTIVE_BOOL && parse_bool(value, &on))
+        value = on ? "true" : "false";
+    return is_protective(f) && !unenforced_is_harmless(value, f->value);
+}
+
+/* `asked` has a member for each flag that asks for protection, with its help. */
+static void report_unenforced(const cJSON *asked)
+{
+    const cJSON *flag;
+    cJSON_ArrayForEach (flag, asked) {
+        cleanup_free char *name = mem_printf("--%s", flag->string);
+        unenforced_report(name, flag->valuestring);
+    }
+}
+
 static void print_usage(const char *program, const struct flag *flags, const char *description)
 {
     const char *slash = strrchr(program, '/');
     printf("%s\n\nUsage:\n  %s [flags]\n\nFlags:\n", description, slash ? slash + 1 : program);
     for (const struct flag *f = flags; f->name; f++) {
-        if (is_meaningless(f))
+        if (flag_is_ignored(f))
             continue;
         printf("      --%s%s\n            %s", f->name, type_text(f->type), f->help ? f->help : "");
         print_default(f);
@@ -191,7 +234,8 @@ static void print_usage(const char *program, const struct flag *flags, const cha
     printf("  -v, --v int\n            Log verbosity; higher numbers log more\n"
            "      --help\n            Print this help\n"
            "      --version\n            Print the version\n");
-    print_ignored(flags);
+    print_harmless(flags);
+    print_protective(flags);
 }
 
 bool component_parse_flags(int argc, char **argv, const struct flag *flags, const char *description,
@@ -199,7 +243,8 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
 {
     int64_t verbosity = log_verbosity;
     const struct flag verbosity_flag = {"v", FLAG_INT, &verbosity, ""};
-    cleanup_buf struct buf meaningless = {0};
+    cleanup_buf struct buf harmless = {0};
+    cleanup_json cJSON *protective = cJSON_CreateObject();
     for (int i = 1; i < argc; i++) {
         const char *arg = argv[i];
         if (arg[0] != '-' || !arg[1]) {
@@ -233,9 +278,7 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
             error_setf(err, "unknown flag: %s%.*s", is_long ? "--" : "-", (int)n, typed);
             return false;
         }
-        if (is_meaningless(found))
-            buf_printf(&meaningless, "%s--%.*s", meaningless.len ? ", " : "", (int)n, typed);
-        if (!value && (found->type == FLAG_BOOL || found->type == FLAG_MEANINGLESS_BOOL))
+        if (!value && is_boolean(found))
             value = "true";
         if (!value) {
             if (i + 1 >= argc) {
@@ -244,14 +287,20 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
             }
             value = argv[++i];
         }
-        if (!component_set_flag(found, value, err))
+        if (asks_for_protection(found, value))
+            json_map_set_str(protective, found->name, found->help);
+        else if (flag_is_ignored(found))
+            buf_printf(&harmless, "%s--%.*s", harmless.len ? ", " : "", (int)n, typed);
+        else if (!component_set_flag(found, value, err))
             return false;
     }
     if (verbosity < 0 || verbosity > INT_MAX)
         verbosity = 0;
     log_verbosity = (int)verbosity;
-    if (meaningless.len)
-        log_warn("Ignoring flags that Skiff does not implement", "flags", buf_str(&meaningless));
+    validate_only |= validate_protection;
+    report_unenforced(protective);
+    if (harmless.len)
+        log_warn("Ignoring flags that Skiff does not implement", "flags", buf_str(&harmless));
     return true;
 }
 
@@ -263,15 +312,6 @@ bool component_flag_given(int argc, char **argv, const char *name)
     return false;
 }
 
-/* --data-dir and ETCD_DATA_DIR. n: length of the variable's name without the prefix. */
-static bool is_variable_of(const char *flag, const char *variable, size_t n)
-{
-    bool same = strlen(flag) == n;
-    for (size_t i = 0; same && i < n; i++)
-        same = variable[i] == (flag[i] == '-' ? '_' : (char)toupper((unsigned char)flag[i]));
-    return same;
-}
-
 bool component_read_environment(int argc, char **argv, const struct flag *flags, const char *prefix,
                                 struct error **err)
 {
@@ -280,14 +320,21 @@ bool component_read_environment(int argc, char **argv, const struct flag *flags,
         const char *variable = *e + skip, *value = strchr(*e, '=');
         if (strncmp(*e, prefix, skip) || !value || !value[1])
             continue;
+        cleanup_free char *flag = mem_strndup(variable, (size_t)(value - variable));
+        for (char *c = flag; *c; c++) /* DATA_DIR is data_dir; a small letter matches no flag */
+            *c = islower((unsigned char)*c) ? '?' : (char)tolower((unsigned char)*c);
         const struct flag *f = flags;
-        while (f->name && !is_variable_of(f->name, variable, (size_t)(value - variable)))
+        while (f->name && !flag_matches(f, flag, strlen(flag)))
             f++;
         cleanup_free char *name = mem_strndup(*e, (size_t)(value - *e));
         if (!f->name) {
             log_warn("Ignoring an unknown environment variable", "name", name);
         } else if (component_flag_given(argc, argv, f->name)) {
             log_warn("Ignoring an environment variable that a flag overrides", "name", name);
+        } else if (asks_for_protection(f, value + 1)) {
+            unenforced_report(name, f->help);
+        } else if (flag_is_ignored(f)) {
+            log_warn("Ignoring an environment variable that Skiff does not implement", "name", name);
         } else if (!component_set_flag(f, value + 1, err)) {
             error_wrap(err, "environment variable %s", name);
             return false;

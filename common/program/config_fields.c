@@ -9,6 +9,7 @@
 #include "common/base/mem.h"
 #include "common/json/yaml.h"
 #include "common/program/features.h"
+#include "common/program/unenforced.h"
 #include "common/program/validate_only.h"
 
 static const char *const go_types[] = {"string",
@@ -250,6 +251,35 @@ static bool asks_for_nothing(const struct config_format *format, const cJSON *v,
     return false;
 }
 
+static bool is_harmless(const struct protective_field *field, const cJSON *value)
+{
+    if (cJSON_IsString(value))
+        return unenforced_is_harmless(value->valuestring, field->harmless_values);
+    const cJSON *item;
+    cJSON_ArrayForEach (item, value) {
+        cleanup_free char *text = cJSON_IsString(item)
+                                      ? mem_printf("%s%s%s", item->string ? item->string : "",
+                                                   item->string ? "=" : "", item->valuestring)
+                                      : json_text(item);
+        if (!unenforced_is_harmless(text, field->harmless_values))
+            return false;
+    }
+    return cJSON_IsArray(value) || cJSON_IsObject(value);
+}
+
+/* Returns whether the field is a protective one. */
+static bool check_protective(const struct config_format *format, const cJSON *v, const char *path)
+{
+    const struct protective_field *field = format->protective;
+    while (field && field->path && strcmp(field->path, path) != 0)
+        field++;
+    if (!field || !field->path)
+        return false;
+    if (!is_harmless(field, v))
+        unenforced_report(path, field->instead);
+    return true;
+}
+
 struct visit {
     const struct config_format *format;
     const struct flag *flags;
@@ -282,7 +312,10 @@ static bool visit_members(const struct visit *x, const cJSON *object, const char
             }
             if (!visit_members(x, m, inner, err))
                 return false;
-        } else if (!*m->string || strchr(m->string, ' ') || !strstr(format->unused, word)) {
+        } else if (check_protective(format, m, path)) {
+            continue;
+        } else if (!*m->string || strchr(m->string, ' ') || !strstr(format->harmless, word)) {
+            unenforced_report(path, "The field is unknown; if it is mistyped, a default applies");
             add_to(x->strict, "unknown field \"", path, "\"");
         } else if ((*prefix || (strcmp(path, "apiVersion") != 0 && strcmp(path, "kind") != 0)) &&
                    !asks_for_nothing(format, m, path)) {

@@ -25,12 +25,18 @@ struct config_field {
     bool zero_counts; /* otherwise 0, "" and false mean the default */
 };
 
+/* A field that is ignored although it asks for protection; see unenforced.h. */
+struct protective_field {
+    const char *path, *harmless_values, *instead;
+};
+
 struct config_format {
     const char *program, *api_version, *kind;
     const struct config_field *fields; /* ended by a NULL path */
-    /* The paths of Kubernetes' fields that have no flag here, each with a space before and after.
-     */
-    const char *unused;
+    /* Each of Kubernetes' other fields is in one of these two. Ignoring a harmless one leaves
+     * nothing less protected; their paths have a space before and after. */
+    const char *harmless;
+    const struct protective_field *protective; /* ended by a NULL path; may be NULL */
     /* Pairs of a path and a value as JSON, ended by NULL: what the program does in any case. */
     const char *const *always;
     /* Pairs of a path and what --validate-only says if it is set, ended by NULL. May be NULL. */
@@ -48,7 +54,8 @@ bool config_fields_load_text(const struct config_format *format, const char *pat
 bool config_fields_check_kind(const struct config_format *format, const cJSON *o,
                               struct error **err);
 /* The same for a text, YAML or JSON. `strict` gets the fields that Kubernetes does not know either,
- * in its words, and `others` those that have no flag here. */
+ * in its words, and `others` the harmless ones that have no flag here. Protective and unknown
+ * fields are reported with unenforced_report(). */
 bool config_fields_apply(const struct config_format *format, const char *text, size_t len,
                          const struct flag *flags, int argc, char **argv, struct buf *strict,
                          struct buf *others, struct error **err);

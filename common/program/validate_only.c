@@ -1,3 +1,3 @@
 #include "common/program/validate_only.h"
 
-bool validate_only;
+bool validate_only, validate_protection;

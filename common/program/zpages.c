@@ -63,7 +63,7 @@ void zpages_start(const char *component, const struct flag *flags, const char *p
     cleanup_json cJSON *values = cJSON_CreateObject();
     json_map_set_str(values, "v", log_int(log_verbosity));
     for (const struct flag *flag = flags; flag->name; flag++) {
-        if (!flag->value)
+        if (flag_is_ignored(flag))
             continue;
         cleanup_buf struct buf value = {0};
         print_value(flag, &value);

@@ -1,6 +1,7 @@
 /* The fields of KubeSchedulerConfiguration v1 and of the plugins' arguments, as tables for
  * schema.c. A field that is not listed is refused. One that Kubernetes knows but that does nothing
- * here is marked NO_EFFECT, and is named in the log when a file sets it. */
+ * here is marked HARMLESS, and is named in the log when a file sets it. There is no mark for a
+ * protective field: it has to be implemented. */
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "scheduler/config/schema.h"
@@ -16,7 +17,7 @@
 #define OBJECT(n, table, ...)    {.name = (n), .type = FIELD_OBJECT, .members = (table), __VA_ARGS__}
 #define OBJECTS(n, table, ...)   {.name = (n), .type = FIELD_OBJECTS, .members = (table), __VA_ARGS__}
 #define REQUIRED                 .required = true
-#define NO_EFFECT                .without_effect = true
+#define HARMLESS                 .without_effect = true
 #define API_VERSION              "kubescheduler.config.k8s.io/v1"
 #define TYPE(kind)               TEXT("apiVersion", .choices = API_VERSION), TEXT("kind", .choices = (kind))
 #define END                      {0}
@@ -80,7 +81,7 @@ FIELDS(constraint) = {
     TEXT("nodeAffinityPolicy", .choices = "Honor,Ignore"),
     TEXT("nodeTaintsPolicy", .choices = "Honor,Ignore"),
     OBJECT("labelSelector", NULL), /* refused with an explanation */
-    {.name = "matchLabelKeys", .type = FIELD_TEXTS, NO_EFFECT}, /* as in kube-scheduler */
+    {.name = "matchLabelKeys", .type = FIELD_TEXTS, HARMLESS}, /* as in kube-scheduler */
     END,
 };
 FIELDS(spread) = {
@@ -126,9 +127,9 @@ FIELDS(plugins) = {
     OBJECT("reserve", plugin_set),    OBJECT("permit", plugin_set),
     OBJECT("preBind", plugin_set),    OBJECT("bind", plugin_set),
     OBJECT("postBind", plugin_set),
-    OBJECT("placementGenerate", plugin_set, NO_EFFECT),
-    OBJECT("placementScore", plugin_set, NO_EFFECT),
-    OBJECT("podGroupPostFilter", plugin_set, NO_EFFECT),
+    OBJECT("placementGenerate", plugin_set, HARMLESS),
+    OBJECT("placementScore", plugin_set, HARMLESS),
+    OBJECT("podGroupPostFilter", plugin_set, HARMLESS),
     END,
 };
 FIELDS(plugin_config) = {TEXT("name", REQUIRED), OBJECT("args", NULL), END};
@@ -171,8 +172,8 @@ FIELDS(connection) = {
     TEXT("kubeconfig"),
     {.name = "qps", .type = FIELD_NUMBER},
     INTEGER("burst", 0, INT32_MAX),
-    TEXT("acceptContentTypes", NO_EFFECT),
-    TEXT("contentType", NO_EFFECT),
+    TEXT("acceptContentTypes", HARMLESS),
+    TEXT("contentType", HARMLESS),
     END,
 };
 const struct field configuration_fields[] = {
@@ -185,10 +186,10 @@ const struct field configuration_fields[] = {
     INTEGER("podMaxBackoffSeconds", 1, INT32_MAX),
     OBJECTS("profiles", profile),
     OBJECTS("extenders", extender),
-    INTEGER("parallelism", 1, INT32_MAX, NO_EFFECT),
-    BOOL("enableProfiling", NO_EFFECT),
-    BOOL("enableContentionProfiling", NO_EFFECT),
-    BOOL("delayCacheUntilActive", NO_EFFECT),
+    INTEGER("parallelism", 1, INT32_MAX, HARMLESS),
+    BOOL("enableProfiling", HARMLESS),
+    BOOL("enableContentionProfiling", HARMLESS),
+    BOOL("delayCacheUntilActive", HARMLESS),
     END,
 };
 /* clang-format on */

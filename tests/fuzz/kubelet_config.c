@@ -1,4 +1,5 @@
 /* Fuzz target: a KubeletConfiguration file. */
+#include "common/base/log.h"
 #include "common/base/mem.h"
 #include "kubelet/config.h"
 #include "tests/fuzz/json_mutator.h"
@@ -18,6 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                  {0}};
     cleanup_buf struct buf strict = {0}, others = {0};
     cleanup_error struct error *err = NULL;
+    log_threshold = 'E'; /* each unknown field causes a warning */
     config_apply((const char *)data, size, flags, 2, argv, &strict, &others, &err);
     free(text);
     free(list);

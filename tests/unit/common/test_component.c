@@ -22,8 +22,8 @@ static bool parse(struct values *v, struct error **err, const char *const *args)
     const struct flag flags[] = {
         {"node-name", FLAG_STRING, &v->name, "a name"},  {"list", FLAG_STRINGS, &v->list, "names"},
         {"count", FLAG_INT, &v->count, "a number"},      {"period", FLAG_DURATION_MS, &v->period, "a time"},
-        {"leader-elect", FLAG_BOOL, &v->on, "a switch"}, FLAGS_MEANINGLESS_EVERYWHERE,
-        FLAGS_MEANINGLESS_FOR_CLIENTS,                   {NULL, 0, NULL, NULL}};
+        {"leader-elect", FLAG_BOOL, &v->on, "a switch"}, FLAGS_IGNORED_EVERYWHERE,
+        FLAGS_IGNORED_FOR_CLIENTS,                   {NULL, 0, NULL, NULL}};
     return component_parse_flags(argc, argv, flags, "A program.", err);
 }
 #define PARSE(v, err, ...) parse(v, err, (const char *const[]){__VA_ARGS__, NULL})
