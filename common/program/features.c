@@ -9,6 +9,7 @@
 #include "common/base/names.h"
 #include "common/base/text.h"
 #include "common/program/switches.h"
+#include "common/program/unenforced.h"
 
 enum support { SWITCHED, ALWAYS_ON, MISSING, INTERNAL };
 enum stage { STAGE_UNKNOWN, STAGE_ALPHA, STAGE_BETA, STAGE_STABLE, STAGE_COUNT };
@@ -16,6 +17,7 @@ enum stage { STAGE_UNKNOWN, STAGE_ALPHA, STAGE_BETA, STAGE_STABLE, STAGE_COUNT }
 static const struct gate {
     char name[58]; /* not a pointer, so that the table needs no relocations */
     uint8_t support, alpha, beta, stable, on, locked;
+    bool protective;
 } gates[FEATURE_COUNT] = {
     [FEATURE_NONE] = {.on = OLDEST_MINOR},
 #define GATE(gate, how, ...) [FEATURE_##gate] = {.name = #gate, .support = (how), __VA_ARGS__},
@@ -137,7 +139,9 @@ static void set_gates(const cJSON *settings)
         if (one_of(setting->string, "AllAlpha,AllBeta"))
             continue;
         const char *why = set_gate(find_gate(setting->string), cJSON_IsTrue(setting));
-        if (why)
+        if (why && gates[find_gate(setting->string)].protective)
+            unenforced_report(setting->string, why);
+        else if (why)
             note_problem(&problems, setting->string, cJSON_IsTrue(setting), why);
     }
     if (problems.len)
