@@ -11,6 +11,7 @@
 #include "common/confine/grants.h"
 #include "common/json/json.h"
 #include "common/program/features.h"
+#include "common/program/unenforced.h"
 
 enum { DIRECTORY_MIB_MAX = 16 };
 
@@ -104,7 +105,7 @@ static bool follow_directory(struct directory *d, const cJSON *configuration, st
     if (!checked)
         return false;
     if (*json_str_or(checked, "kubeConfigFile", ""))
-        log_warn("Ignoring the kubeConfigFile of an admission plugin", "plugin", d->source.plugin);
+        unenforced_report("an admission plugin's kubeConfigFile", "Webhooks get no credentials");
     const char *path = json_str_or(checked, "staticManifestsDir", "");
     if (!*path)
         return true;

@@ -13,6 +13,7 @@
 #include "common/base/text.h"
 #include "common/json/yaml.h"
 #include "common/program/features.h"
+#include "common/program/unenforced.h"
 
 static const char *const names[PLUGINS_COUNT] = {
     [CERTIFICATE_APPROVAL] = "CertificateApproval",
@@ -205,6 +206,22 @@ static bool configure_manifests(cJSON *parts, struct error **err)
     return true;
 }
 
+/* Kubernetes does not read the configuration of a plugin that is off either. */
+static void report_unused(const cJSON *part)
+{
+    enum admission_plugin plugin = 0;
+    while (plugin < PLUGINS_COUNT && !same_text(names[plugin], part->string))
+        plugin++;
+    cleanup_free char *setting = mem_printf("the admission configuration of %s", part->string);
+    if (plugin == PLUGINS_COUNT)
+        unenforced_report(setting, "No plugin has this name; if it is mistyped, defaults apply");
+    else if (admission_runs(plugin) && (cJSON_GetArraySize(json_get(part, "limitedResources")) ||
+                                        *json_str_or(part, "kubeConfigFile", "")))
+        unenforced_report(setting, "The plugin runs without limitedResources and kubeConfigFile");
+    else
+        log_warn("Ignoring the configuration of an admission plugin", "plugin", part->string);
+}
+
 bool admission_configure(const struct admission_flags *flags, struct error **err)
 {
     const char *path = flags->config_file;
@@ -218,7 +235,7 @@ bool admission_configure(const struct admission_flags *flags, struct error **err
     if (!configure_manifests(parts, err))
         return false;
     for (const cJSON *part = parts->child; part; part = part->next)
-        log_warn("Ignoring the configuration of an admission plugin", "plugin", part->string);
+        report_unused(part);
     if (!admission_runs(NAMESPACE_LIFECYCLE))
         log_warn("NamespaceLifecycle is disabled, so objects can outlive their namespace");
     return true;
