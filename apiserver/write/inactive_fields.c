@@ -18,14 +18,17 @@ static const struct inactive_field {
     const char *kind;   /* or POD_SPEC, for the pod spec of any kind */
     const char *holder; /* the path to the objects that have the fields; * is each element */
     const char *names;  /* joined by commas */
+    /* A harmless field leaves nothing less protected: a pod with such a volume does not start. */
+    enum { HARMLESS, PROTECTIVE } risk;
     const char *warning;
 } inactive_fields[] = {
-    {POD_SPEC, "securityContext", "seLinuxOptions,seLinuxChangePolicy", SELINUX},
-    {POD_SPEC, "containers.*.securityContext", "seLinuxOptions", SELINUX},
-    {POD_SPEC, "initContainers.*.securityContext", "seLinuxOptions", SELINUX},
-    {POD_SPEC, "volumes.*", IN_TREE_VOLUMES, MOUNT},
-    {"PersistentVolume", "spec", IN_TREE_VOLUMES, MOUNT},
-    {"CSIDriver", "spec", "seLinuxMount", SELINUX},
+    {POD_SPEC, "securityContext", "seLinuxOptions,seLinuxChangePolicy", PROTECTIVE, SELINUX},
+    {POD_SPEC, "containers.*.securityContext", "seLinuxOptions", PROTECTIVE, SELINUX},
+    {POD_SPEC, "initContainers.*.securityContext", "seLinuxOptions", PROTECTIVE, SELINUX},
+    {POD_SPEC, "ephemeralContainers.*.securityContext", "seLinuxOptions", PROTECTIVE, SELINUX},
+    {POD_SPEC, "volumes.*", IN_TREE_VOLUMES, HARMLESS, MOUNT},
+    {"PersistentVolume", "spec", IN_TREE_VOLUMES, HARMLESS, MOUNT},
+    {"CSIDriver", "spec", "seLinuxMount", HARMLESS, SELINUX},
 };
 
 struct search {
@@ -94,7 +97,8 @@ void inactive_fields_warn(const struct resource *resource, const cJSON *object, 
             else if (*p != '.' || p[1] != '*')
                 buf_addc(&text, *p);
         }
-        buf_printf(&text, "%s%s: %s", *field->holder ? "." : "", name, field->warning);
+        buf_printf(&text, "%s%s: %s%s", *field->holder ? "." : "", name, field->warning,
+                   field->risk == PROTECTIVE ? ", so this protection is not in force" : "");
         warn(context, text.data);
     }
 }
