@@ -2,6 +2,7 @@
  * Each field that is translated, or that asks for what Skiff does anyway, is taken out of a copy of
  * the configuration. Whatever remains is reported, so that no setting is ignored silently. */
 #include "skiff/kubeadm/translate.h"
+#include <fnmatch.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/json/yaml.h"
@@ -54,6 +55,14 @@ static void drop_if(cJSON *object, const char *field, const char *values)
         json_remove(object, field);
 }
 
+/* Ignoring the fields that match this pattern leaves nothing less protected. Any other field that
+ * is not translated counts as protective. */
+static const char harmless[] =
+    "@(KubeProxyConfiguration.mode|*.kubernetesVersion|*.imageRepository|*.imageTag|*.dryRun|"
+    "*.timeouts.*|*.timeout|*.timeoutForControlPlane|*.localAPIEndpoint.bindPort|*.certificateKey|"
+    "*.certificatesDir|*.caCertPath|*.tlsBootstrapToken|*.etcd.local.@(server|peer)CertSANs|"
+    "*.nodeRegistration.imagePull@(Policy|Serial))";
+
 static void report(cJSON *plan, const char *path, const cJSON *value)
 {
     const cJSON *member;
@@ -65,7 +74,9 @@ static void report(cJSON *plan, const char *path, const cJSON *value)
         }
     } else if (value && !cJSON_IsNull(value) && (!cJSON_IsArray(value) || value->child)) {
         cleanup_free char *text = json_text(value);
-        cleanup_free char *message = mem_printf("%s: %.200s has no effect in Skiff", path, text);
+        cleanup_free char *message = mem_printf(
+            "%s: %.200s has no effect in Skiff%s", path, text,
+            fnmatch(harmless, path, FNM_EXTMATCH) ? "; what it may protect is not protected" : "");
         json_append_str(json_ensure_array(plan, "ignored"), message);
     }
 }

@@ -46,6 +46,8 @@ static const struct {
     {KUBEADM_JOIN, JOIN "patches: {directory: /patches}", "pods.patches", "/patches"},
     {KUBEADM_INIT, INIT "localAPIEndpoint: {bindPort: 443}", "ignored",
      "InitConfiguration.localAPIEndpoint.bindPort: 443"},
+    {KUBEADM_INIT, CLUSTER "imageRepository: a", "ignored", "has no effect in Skiff\""},
+    {KUBEADM_INIT, CLUSTER "caCertificateValidityPeriod: 48h", "ignored", "is not protected"},
     {KUBEADM_INIT, CLUSTER "etcd: {local: {dataDir: /tmp/etcd}}", "settings.etcd.local.extraArgs",
      "/tmp/etcd"},
     {KUBEADM_INIT, CLUSTER "scheduler: {extraArgs: text}", "ignored", "scheduler.extraArgs"},
