@@ -97,6 +97,9 @@ const struct problem problem_table[PROBLEM_COUNT] = {
     [PROBLEM_CHANGE_PENDING] = {"change-pending", "changes", .text = "{1}"},
     [PROBLEM_SETTINGS_INVALID] = {"settings-invalid", "changes", .text =
         "{1}; correct the file and run `skiff upgrade`, or give the edit up with `skiff rollback`"},
+    [PROBLEM_PROTECTION_IGNORED] = {"protection-ignored", "protection", .text =
+        "{1} ignores {2}. {3}. Correct or remove the setting, which is usually in {4} or in a "
+        "file that is named there, and run `skiff upgrade`"},
     [PROBLEM_DROP_INS_REFUSED] = {"drop-ins-refused", "runtimes", .text =
         "containerd was started without its drop-ins: {1}; correct or remove them and run "
         "`skiff upgrade`, or install what they need and run `{2}`"},

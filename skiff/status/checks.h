@@ -16,6 +16,9 @@ void status_check_disk_space(struct report *report);
 void status_check_firewall(struct report *report);
 void status_check_agent(struct report *report);
 
+/* protection_check.c */
+void status_check_protection(struct report *report);
+
 /* cluster_checks.c */
 void status_check_store(struct report *report);
 /* The API, and through it the nodes, the add-ons, the volumes and the pod network. */

@@ -17,6 +17,18 @@ cured one init-unfinished follow one 'skiff init'
 on one systemctl stop skiff-etcd-lite
 cured one service-stopped follow one journalctl 'skiff upgrade'
 
+echo '--- {apiVersion: kubelet.config.k8s.io/v1beta1, kind: KubeletConfiguration, podLogsDir: /srv,
+    enableServer: false}' >"$MACHINES/one/etc/kubelet.yaml"
+must "protective settings that are ignored can be applied" apply_settings one \
+    $'nodeRegistration: {kubeletExtraArgs: {config: /etc/kubelet.yaml}}\nproxy: {extraArgs: {disabled-metrics: a, profiling: "false"}}'
+check_empty "one that is implemented has its effect" on one ss -Hltn 'sport = 10250'
+check "they do not stop an upgrade" on one skiff upgrade
+remove_ignored() {
+    advised 'kubelet ignores podLogsDir' && advised 'kube-proxy ignores --disabled-metrics' && lacks profiling cat "$MACHINES/status" &&
+        change_settings one '' && follow one 'skiff upgrade'
+}
+cured one protection-ignored remove_ignored
+
 must "a write, and a backup" both k create configmap saved -- on one skiff backup
 damage_store one
 cured one store-damaged follow one 'skiff restore'
