@@ -5,6 +5,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [ -n "${NODE_JOIN_APART:-}" ] || NODE_JOIN_APART=1 exec tests/tools/apart bash tests/integration/access/node-join.sh
 . tests/tools/control-plane.sh
+. tests/tools/proxies.sh
 
 CP_DIR=$(mktemp -d) CP_PORT=25000 CP_STORE=lite
 dir=$CP_DIR pki=$CP_DIR/pki certs=$CP_DIR/kubelet/pki
@@ -313,4 +314,16 @@ comes_to "and returns to it" '^https://192.0.2.1:6443 https://192.0.2.2:6443$' s
 control_plane_kill "${CP_APISERVER[2]}"
 API=https://192.0.2.1:6443
 check "the kubelet moves back when the other one is killed" renews_lease
+
+echo "through a proxy, and without a server"
+stop $kubelet
+proxies_start 3128
+rm "$dir/kubelet.conf" "$certs"/kubelet-client-*
+sed -i "s|{server|{proxy-url: '$HTTP_PROXY_URL', server|" "$dir/bootstrap.conf"
+start_kubelet --enable-server=false --read-only-port=10255
+comes_to "a bootstrap keeps the proxy in the kubeconfig" "proxy-url: .?$HTTP_PROXY_URL" cat "$dir/kubelet.conf"
+comes_to "the Node has no kubelet port" '^0$' api_get /api/v1/nodes/worker .status.daemonEndpoints.kubeletEndpoint.Port
+check_equal "the kubelet connects only to the proxy" 3128 "$(dialled_ports $kubelet 3128 6443)"
+check_fails "its API is closed" '^curl: \(7\)' kubelet_health 192.0.2.11
+check_output "the read-only port does not depend on that" '^ok$' "${CURL[@]}" http://192.0.2.11:10255/healthz
 finish
