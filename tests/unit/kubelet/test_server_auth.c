@@ -158,6 +158,22 @@ START_TEST(a_revoked_administrator_is_soon_refused_unless_the_api_server_is_down
 }
 END_TEST
 
+START_TEST(tokens_and_the_cache_can_be_turned_off)
+{
+    const struct server_auth_settings usual = server_auth_settings;
+    auth = server_auth_new(&kubelet, false);
+    permitted = "jane get stats";
+    server_auth_settings = (struct server_auth_settings){.accepts_tokens = true};
+    ck_assert_int_eq(status_of("Bearer jane", "GET", "/stats"), 200);
+    permitted = "";
+    ck_assert_int_eq(status_of("Bearer jane", "GET", "/stats"), 403);
+    ck_assert_int_eq(reviews, 4);
+    server_auth_settings.accepts_tokens = false;
+    ck_assert_int_eq(status_of("Bearer admin", "GET", "/stats"), 401);
+    server_auth_settings = usual;
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("server auth");
@@ -165,6 +181,7 @@ int main(void)
     tcase_add_checked_fixture(t, start, stop);
     tcase_add_loop_test(t, a_request_is_reviewed_once, 0, ARRAY_LEN(rows));
     tcase_add_test(t, an_answer_holds_only_for_its_question_and_a_failure_for_none);
+    tcase_add_test(t, tokens_and_the_cache_can_be_turned_off);
     tcase_set_timeout(t, 60);
     tcase_add_test(t, a_revoked_administrator_is_soon_refused_unless_the_api_server_is_down);
     suite_add_tcase(s, t);
