@@ -7,6 +7,7 @@
 #include "apiserver/admission/event_rate_limit.h"
 #include "apiserver/admission/manifests.h"
 #include "apiserver/admission/pod_security.h"
+#include "apiserver/config/config_file.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -137,6 +138,29 @@ static cJSON *configuration_of(const cJSON *plugin, const char *config_file, str
     return load_yaml(whole, err);
 }
 
+/* A mistyped field would leave the default, which allows everything. */
+#define FILE_SHAPE                                                                                 \
+    "{apiVersion: string, kind: string, plugins: [{name: string, path: string, configuration: any}]}"
+#define POD_SECURITY_SHAPE                                                                         \
+    "{apiVersion: string, kind: string, defaults: {enforce: string, enforce-version: string, "     \
+    "audit: string, audit-version: string, warn: string, warn-version: string}, "                  \
+    "exemptions: {usernames: [string], namespaces: [string], runtimeClasses: [string]}}"
+
+static bool has_shape(const cJSON *value, const char *name, const char *shape, struct error **err)
+{
+    cleanup_field_errors struct field_errors errors = {0};
+    cleanup_json cJSON *copy = json_dup(value);
+    if (!cJSON_IsNull(copy))
+        config_check_shape(&errors, PATH_ROOT(name), copy, shape);
+    return config_is_valid(&errors, err);
+}
+
+static bool configure_pod_security(const cJSON *configuration, struct error **err)
+{
+    return has_shape(configuration, "configuration", POD_SECURITY_SHAPE, err) &&
+           pod_security_configure(configuration, err);
+}
+
 static const struct configurable {
     enum admission_plugin plugin;
     bool (*configure)(const cJSON *configuration, struct error **err);
@@ -146,7 +170,7 @@ static const struct configurable {
     {EVENT_RATE_LIMIT, event_rate_limit_configure, true, NULL},
     {IMAGE_POLICY_WEBHOOK, image_policy_configure, true, "imagePolicy"},
     {POD_NODE_SELECTOR, node_selector_configure, false, "podNodeSelectorPluginConfig"},
-    {POD_SECURITY, pod_security_configure, false, NULL},
+    {POD_SECURITY, configure_pod_security, false, NULL},
     {POD_TOLERATION_RESTRICTION, toleration_restriction_configure, false, NULL},
 };
 
@@ -165,6 +189,8 @@ static bool read_config_file(const char *path, cJSON *parts, struct error **err)
             error_setf(err, "%s is not an AdmissionConfiguration", path);
         return parts->child != NULL;
     }
+    if (!has_shape(document, "AdmissionConfiguration", FILE_SHAPE, err))
+        return false;
     cJSON_ArrayForEach (plugin, json_get(document, "plugins")) {
         const char *name = json_str_or(plugin, "name", "");
         cJSON *configuration = configuration_of(plugin, path, err);

@@ -29,6 +29,9 @@ echo "-- what kubeadm, kind and the CIS benchmark set"
 DELEGATING=(--profiling=false --auth{entic,oriz}ation-kubeconfig="$KUBECONFIG" --bind-address=127.0.0.1)
 reports '' apiserver --profiling=false --service-account-lookup=true --service-account-extend-token-expiration=false \
     --kubelet-preferred-address-types=InternalIP --max-connection-bytes-per-sec=0 --egress-selector-config-file=
+reports '' apiserver "$(admission_config '{name: PodSecurity, configuration: {apiVersion: pod-security.admission.config.k8s.io/v1,
+    kind: PodSecurityConfiguration, defaults: {enforce: restricted, enforce-version: latest, audit: restricted, audit-version: latest,
+    warn: restricted, warn-version: latest}, exemptions: {usernames: [], runtimeClasses: null, namespaces: [kube-system]}}}')"
 reports '' controller-manager "${DELEGATING[@]}" --service-account-private-key-file="$pki/sa.key" --cluster-name=kind \
     --requestheader-client-ca-file="$pki/ca.crt" --enable-hostpath-provisioner=true
 reports '' scheduler "${DELEGATING[@]}"
@@ -58,6 +61,8 @@ refuses 'cannot reserve .*memroy' kubelet --system-reserved=cpu=100m,memroy=100M
 refuses 'true or false' kubelet --enable-server=no
 refuses 'unknown curve' kubelet "$(kubelet_config 'tlsCurvePreferences: [23, 92]')"
 refuses 'must include' scheduler --tls-curve-preferences=4588
+refuses 'enfroce.*unknown field' apiserver "$(admission_config '{name: PodSecurity, configuration: {defaults: {enfroce: baseline}}}')"
+refuses 'configuraton.*unknown field' apiserver "$(admission_config '{name: PodSecurity, configuraton: {}}')"
 refuses 'is none of' apiserver --strict-transport-security-directives=max-age=1y
 refuses 'must be numbers' controller-manager --unhealthy-zone-threshold=55%
 refuses 'true or false' controller-manager --disable-force-detach-on-timeout=yes
