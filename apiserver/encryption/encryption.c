@@ -6,12 +6,15 @@
 #include <string.h>
 #include "apiserver/encryption/config.h"
 #include "apiserver/encryption/providers_metric.h"
+#include "apiserver/object/resource.h"
 #include "common/program/component.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
 #include "common/tls/sha256.h"
+#include "common/base/text.h"
+#include "common/program/unenforced.h"
 
 static struct {
     const char *file; /* NULL: nothing is encrypted. Constant after the start */
@@ -164,6 +167,22 @@ static void report_config(const struct buf *text, bool is_in_use)
     metric_set(info, label, is_in_use);
 }
 
+/* A name without a group is one of the core group, whose resources are all known. The last three
+ * exist only in Kubernetes' store. */
+static void report_unknown_resources(const struct encryption_config *c)
+{
+    const cJSON *entry, *item;
+    cJSON_ArrayForEach (entry, json_get(c->document, "resources"))
+        cJSON_ArrayForEach (item, json_get(entry, "resources")) {
+            const char *name = item->valuestring;
+            cleanup_free char *setting = mem_printf("the encryption of \"%s\"", name);
+            if (!strchr(name, '.') && !resource_find("", "v1", name) &&
+                !one_of(name, "apiserveripinfo,serviceipallocations,servicenodeportallocations"))
+                unenforced_report(setting, "No resource has this name; it must be a plural with "
+                                           "its group, such as secrets or deployments.apps");
+        }
+}
+
 static bool load_file(const char *file, struct error **err)
 {
     cleanup_buf struct buf text = {0};
@@ -177,6 +196,7 @@ static bool load_file(const char *file, struct error **err)
         error_wrap(err, "%s", file);
         return false;
     }
+    report_unknown_resources(c);
     pthread_mutex_lock(&self.mutex);
     encryption_config_release(&self.current);
     self.current = c;

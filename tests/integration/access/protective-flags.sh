@@ -48,6 +48,9 @@ check_output "the warning says so" 'Ignoring a protective setting.*egress-select
 reports 'the admission configuration of PodSecurty' apiserver "$(admission_config '{name: PodSecurty}, {name: EventRateLimit}')"
 reports 'the admission configuration of ResourceQuota' apiserver \
     "$(admission_config '{name: ResourceQuota, configuration: {limitedResources: [{resource: pods}]}}')"
+echo '--- {apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration,
+    resources: [{resources: [secret, configmaps, deployments.apps], providers: [{identity: {}}]}]}' >"$WORK/encryption.yaml"
+reports 'the encryption of "secret"' apiserver --encryption-provider-config="$WORK/encryption.yaml"
 reports AllowServiceExternalIPs kube-proxy --feature-gates=AllowServiceExternalIPs=false
 reports --enable-grpc-gateway etcd-lite --enable-grpc-gateway=0
 ETCD_HOST_WHITELIST=a ETCD_MAX_WALS=5 reports ETCD_HOST_WHITELIST etcd-lite
