@@ -192,6 +192,10 @@ static bool read_config_file(struct error **err)
 
 static bool check_role(struct error **err)
 {
+    if (*mode && !one_of(mode, "iptables,nftables,ipvs,kernelspace")) {
+        error_setf(err, "--proxy-mode must be iptables, nftables or ipvs");
+        return false;
+    }
     if (*mode && !one_of(mode, "iptables,nftables"))
         log_warn("Ignoring a mode that Skiff does not implement; using nftables", "mode", mode);
     if (!*only || one_of(only, "services,pod-network"))

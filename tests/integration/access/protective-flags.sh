@@ -66,6 +66,7 @@ refuses 'unknown curve' kubelet "$(kubelet_config 'tlsCurvePreferences: [23, 92]
 refuses 'must include' scheduler --tls-curve-preferences=4588
 refuses 'enfroce.*unknown field' apiserver "$(admission_config '{name: PodSecurity, configuration: {defaults: {enfroce: baseline}}}')"
 refuses 'configuraton.*unknown field' apiserver "$(admission_config '{name: PodSecurity, configuraton: {}}')"
+refuses 'proxy-mode must be' kube-proxy --proxy-mode=nftable
 refuses 'is none of' apiserver --strict-transport-security-directives=max-age=1y
 refuses 'must be numbers' controller-manager --unhealthy-zone-threshold=55%
 refuses 'true or false' controller-manager --disable-force-detach-on-timeout=yes
