@@ -23,6 +23,7 @@
 #include "common/tls/tls_policy.h"
 #include "kubelet/certificate/client.h"
 #include "kubelet/certificate/serving.h"
+#include "kubelet/cgroup/usage.h"
 #include "kubelet/config.h"
 #include "kubelet/configz.h"
 #include "cri-client/rpc.h"
@@ -82,7 +83,7 @@ static struct {
     char *log_max_size, *provider_config, *provider_bin_dir, *allowed_sysctls;
     struct shutdown_options shutdown;
     struct resource_manager_flags managers;
-    int64_t reserved_cpu_milli, max_parallel_pulls, ids_per_pod;
+    int64_t reserved_cpu_milli, reserved_pids, max_parallel_pulls, ids_per_pod;
     char *config_dir, *memory_throttling, *memory_reservation;
     bool serialize_pulls, node_logs, node_log_queries, debugging_handlers;
     char *preview;
@@ -424,11 +425,20 @@ static bool has_cgroup_v2(void)
     return access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0;
 }
 
+static int64_t pids_for_pods(void)
+{
+    int64_t running, max;
+    usage_of_pids(&running, &max);
+    return max - flags.reserved_pids;
+}
+
 static bool check_feature_settings(struct error **err)
 {
     int64_t delay_ms = flags.max_restart_delay_ms;
     if (flags.fail_cgroup_v1 && !has_cgroup_v2())
         error_setf(err, "kubelet is configured to not run on a host using cgroup v1 (failCgroupV1)");
+    else if (flags.reserved_pids > 0 && pids_for_pods() <= 0)
+        error_setf(err, "more process IDs are reserved than the node has");
     else if (flags.node_log_queries && !feature_enabled(FEATURE_NodeLogQuery))
         error_setf(err, "enableSystemLogQuery needs the feature gate NodeLogQuery");
     else if (delay_ms && !feature_enabled(FEATURE_KubeletCrashLoopBackOffMax))
@@ -502,8 +512,8 @@ static bool check_flags(struct error **err)
     if (flags.merge_thresholds)
         protection_merge_thresholds(&flags.eviction.hard);
     if (!thresholds_parse(&flags.eviction, &flags.evict.thresholds, err) ||
-        !protection_check_reserved("--system-reserved", flags.system_reserved, err) ||
-        !protection_check_reserved("--kube-reserved", flags.kube_reserved, err) ||
+        !protection_check_reserved("--system-reserved", flags.system_reserved, &flags.reserved_pids, err) ||
+        !protection_check_reserved("--kube-reserved", flags.kube_reserved, &flags.reserved_pids, err) ||
         (flags.fail_swap_on && !protection_refuse_swap("/proc/swaps", err)))
         return false;
     if (!flags.cert_dir || !*flags.cert_dir) {
@@ -569,7 +579,8 @@ static bool setup_node(struct kubelet *k, struct node_config *config, struct nod
     k->translate.memory = facts->memory;
     k->translate.memory_qos.pods_memory = facts->pods_memory;
     k->translate.oom_lowest = oom_lowest_allowed();
-    return cgroups_setup(k->cgroups, facts->allocatable_cpu_milli, facts->pods_memory, err);
+    return cgroups_setup(k->cgroups, facts->allocatable_cpu_milli, facts->pods_memory,
+                         flags.reserved_pids ? pids_for_pods() : -1, err);
 }
 
 /* Waits until the network has one. False when asked to stop meanwhile. */

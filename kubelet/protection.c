@@ -1,8 +1,9 @@
 #include "kubelet/protection.h"
+#include "common/api/quantity.h"
 #include "common/base/mem.h"
+#include "common/base/saturate.h"
 #include "common/base/text.h"
 #include "common/json/json.h"
-#include "common/program/unenforced.h"
 
 void protection_merge_thresholds(char **thresholds)
 {
@@ -31,7 +32,8 @@ bool protection_refuse_swap(const char *path, struct error **err)
     return false;
 }
 
-bool protection_check_reserved(const char *flag, const char *list, struct error **err)
+bool protection_check_reserved(const char *flag, const char *list, int64_t *pids,
+                               struct error **err)
 {
     cleanup_json cJSON *entries = json_split_commas(list);
     const cJSON *entry;
@@ -41,8 +43,9 @@ bool protection_check_reserved(const char *flag, const char *list, struct error 
             error_setf(err, "%s: cannot reserve \"%s\" resource", flag, name);
             return false;
         }
-        if (same_text(name, "pid") && !same_text(entry->valuestring, "pid=0"))
-            unenforced_report(flag, "No process IDs are reserved; podPidsLimit limits each pod");
+        const char *count = text_after(entry->valuestring, "pid=");
+        if (count)
+            *pids = saturating_add(*pids, quantity_text_value(count));
     }
     return true;
 }

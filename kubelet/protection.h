@@ -1,6 +1,8 @@
-/* The flags that protect the node's memory and disks, beyond the thresholds themselves. */
+/* The flags that protect the node's memory, disks and process IDs, beyond the thresholds
+ * themselves. */
 #pragma once
 #include <stdbool.h>
+#include <stdint.h>
 #include "common/base/error.h"
 
 #define DEFAULT_HARD_THRESHOLDS                                                                    \
@@ -11,5 +13,7 @@
 void protection_merge_thresholds(char **thresholds);
 /* For --fail-swap-on. `path` is that of /proc/swaps. */
 bool protection_refuse_swap(const char *path, struct error **err);
-/* Checks the names in the value of a flag such as --kube-reserved, which may be NULL. */
-bool protection_check_reserved(const char *flag, const char *list, struct error **err);
+/* Checks the names in the value of a flag such as --kube-reserved, which may be NULL. Adds the
+ * process IDs that it reserves to *pids. */
+bool protection_check_reserved(const char *flag, const char *list, int64_t *pids,
+                               struct error **err);

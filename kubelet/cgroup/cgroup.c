@@ -492,7 +492,7 @@ int64_t cgroups_memory_usage(const struct cgroups *g, const char *path)
     return f && fscanf(f, "%lld", &bytes) == 1 ? bytes : -1;
 }
 
-bool cgroups_setup(struct cgroups *g, int64_t cpu_milli, int64_t memory, struct error **err)
+bool cgroups_setup(struct cgroups *g, int64_t cpu_milli, int64_t memory, int64_t pids, struct error **err)
 {
     static const char *const classes[] = {"", "/burstable", "/besteffort"};
     for (size_t i = 0; i < ARRAY_LEN(classes); i++) {
@@ -500,7 +500,7 @@ bool cgroups_setup(struct cgroups *g, int64_t cpu_milli, int64_t memory, struct 
         struct cgroup_limits l = {.cpu_shares = i == 0 && cpu_milli > 0 ? cpu_shares(cpu_milli) : 2,
                                   .cpu_quota = -1,
                                   .memory = i == 0 ? memory : -1,
-                                  .pids = -1};
+                                  .pids = i == 0 ? pids : -1};
         if (i == 0)
             g->all_pods = l;
         if (!cgroups_ensure_pod(g, path, &l, err))

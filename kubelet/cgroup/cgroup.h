@@ -44,7 +44,8 @@ bool cgroups_v2(const struct cgroups *g);
  * NULL: not mounted. */
 char *cgroups_dir(const struct cgroups *g, const char *controller, const char *path);
 /* kubepods and its two QoS classes, with the node's allocatable as limit (-1: none). */
-bool cgroups_setup(struct cgroups *g, int64_t cpu_milli, int64_t memory, struct error **err);
+bool cgroups_setup(struct cgroups *g, int64_t cpu_milli, int64_t memory, int64_t pids,
+                   struct error **err);
 /* The burstable class competes with guaranteed pods by the sum of its pods' CPU requests. Also
  * protects the memory of kubepods and of that class. One caller at a time. */
 void cgroups_set_classes(struct cgroups *g, int64_t cpu_milli, struct memory_bounds all,

@@ -320,10 +320,13 @@ stop $kubelet
 proxies_start 3128
 rm "$dir/kubelet.conf" "$certs"/kubelet-client-*
 sed -i "s|{server|{proxy-url: '$HTTP_PROXY_URL', server|" "$dir/bootstrap.conf"
-start_kubelet --enable-server=false --read-only-port=10255
+start_kubelet --enable-server=false --read-only-port=10255 --system-reserved=pid=100
 comes_to "a bootstrap keeps the proxy in the kubeconfig" "proxy-url: .?$HTTP_PROXY_URL" cat "$dir/kubelet.conf"
 comes_to "the Node has no kubelet port" '^0$' api_get /api/v1/nodes/worker .status.daemonEndpoints.kubeletEndpoint.Port
 check_equal "the kubelet connects only to the proxy" 3128 "$(dialled_ports $kubelet 3128 6443)"
 check_fails "its API is closed" '^curl: \(7\)' kubelet_health 192.0.2.11
 check_output "the read-only port does not depend on that" '^ok$' "${CURL[@]}" http://192.0.2.11:10255/healthz
+pids_limit() { cat /sys/fs/cgroup/pids/kubepods/pids.max 2>/dev/null || cat /sys/fs/cgroup/kubepods/pids.max; }
+most_pids=$(curl -sS --noproxy '*' http://192.0.2.11:10255/stats/summary | jq .node.rlimit.maxpid)
+check_equal "reserved process IDs are kept from the pods" $((most_pids - 100)) "$(pids_limit)"
 finish

@@ -54,13 +54,14 @@ reports 'the encryption of "secret"' apiserver --encryption-provider-config="$WO
 reports AllowServiceExternalIPs kube-proxy --feature-gates=AllowServiceExternalIPs=false
 reports --enable-grpc-gateway etcd-lite --enable-grpc-gateway=0
 ETCD_HOST_WHITELIST=a ETCD_MAX_WALS=5 reports ETCD_HOST_WHITELIST etcd-lite
-reports '--enforce-node-allocatable --kube-reserved' kubelet --enforce-node-allocatable=pods,kube-reserved --kube-reserved=pid=1000
+reports --enforce-node-allocatable kubelet --enforce-node-allocatable=pods,kube-reserved
 reports 'enforceNodeAllocatable qosReserved authentication.anonymus' kubelet \
     "$(kubelet_config 'enforceNodeAllocatable: [pods, system-reserved], qosReserved: {memory: 50%}, authentication: {anonymus: {}}')"
 
 echo "-- mistyped values"
 refuses() { check_fails "$2 refuses ${*:3}" "$1" validate "${@:2}"; }
 refuses 'cannot reserve .*memroy' kubelet --system-reserved=cpu=100m,memroy=100Mi
+refuses 'more process IDs' kubelet --kube-reserved=pid=10M
 refuses 'true or false' kubelet --enable-server=no
 refuses 'unknown curve' kubelet "$(kubelet_config 'tlsCurvePreferences: [23, 92]')"
 refuses 'must include' scheduler --tls-curve-preferences=4588

@@ -250,7 +250,7 @@ static void huge_pages(const char *hierarchy, const char *marker, const char *su
         "\"hugepages-1Gi\":\"1Gi\"},\"limits\":{\"hugepages-2Mi\":\"2Mi\",\"hugepages-1Gi\":\"1Gi\"}}}]}}");
     struct cgroup_limits l;
     cgroup_pod_limits(pod, -1, &l);
-    ck_assert(cgroups_setup(g, 1000, 1 << 30, NULL));
+    ck_assert(cgroups_setup(g, 1000, 1 << 30, -1, NULL));
     ck_assert(cgroups_ensure_pod(g, path, &l, NULL));
     for (size_t i = 0; i < ARRAY_LEN(files); i++) {
         cleanup_free char *of_pod = mem_printf("%s/%s%s", dir, files[i].file, suffix);

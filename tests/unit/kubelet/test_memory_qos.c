@@ -98,7 +98,7 @@ START_TEST(cgroup_files)
     create_empty(root, "cgroup.controllers");
     struct cgroups *g = cgroups_new(root, "/");
     struct cgroup_limits limits = {0};
-    ck_assert(cgroups_setup(g, 1000, 1000 * MI, NULL));
+    ck_assert(cgroups_setup(g, 1000, 1000 * MI, -1, NULL));
     ck_assert(cgroups_ensure_pod(g, "/kubepods/burstable/pod1", &limits, NULL));
     for (size_t i = 0; i < ARRAY_LEN(files); i++)
         create_empty(root, files[i][0]);
