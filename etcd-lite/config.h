@@ -16,14 +16,14 @@ struct config {
     char *cert_file, *key_file, *trusted_ca_file, *client_crl_file, *client_allowed_hostname;
     char *peer_cert_file, *peer_key_file, *peer_trusted_ca_file, *peer_crl_file, *peer_allowed_cn,
         *peer_allowed_hostname;
-    char *tls_min_version, *tls_max_version;
+    char *tls_min_version, *tls_max_version, *allowed_hosts;
     bool client_cert_auth, peer_client_cert_auth;
     struct client_tls client; /* made of these */
     struct member_tls peer;
     bool mark_compacted, skip_hash_check, initial_check, compact_check, auto_repair, no_fsync;
     int64_t bump_revision, heartbeat_ms, election_ms, max_request_bytes, quota_bytes,
         snapshot_count, corrupt_check_ms, compact_check_ms, progress_interval_ms,
-        compress_from_bytes, max_txn_ops;
+        compress_from_bytes, max_txn_ops, max_streams;
     char *log_level;
 };
 /* False with *err NULL: help, the version or only a check was asked for. To be cleared in either

@@ -76,6 +76,8 @@ static bool start_gateways(struct server *s, const struct config *c, bool metric
                                     .tls = tls ? &c->client : NULL,
                                     .max_txn_ops = (size_t)c->max_txn_ops,
                                     .max_request = (size_t)c->max_request_bytes,
+                                    .max_streams = c->max_streams,
+                                    .allowed_hosts = metrics || tls || text_after(text, "unix://") ? NULL : c->allowed_hosts,
                                     .monitors_only = metrics};
         gateways[n] = gateway_start(s, &o, err);
         if (!gateways[n])

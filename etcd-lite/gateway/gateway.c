@@ -6,6 +6,7 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "etcd-lite/gateway/gateway_internal.h"
 
 #define HTTP_THREADS 2
@@ -186,9 +187,25 @@ bool call_refused_without_leader(struct call *c)
 }
 
 /* --- requests --- */
+/* Keeps out a web page whose name has been made to resolve to this machine (DNS rebinding). */
+static bool is_host_allowed(const struct gateway *g, const struct httpd_request *req)
+{
+    if (!g->allowed_hosts || !*g->allowed_hosts || one_of("*", g->allowed_hosts))
+        return true;
+    const char *header = httpd_header(req, "Host"), *host = header ? header : "";
+    cleanup_free char *name =
+        *host == '[' ? mem_strndup(host + 1, strcspn(host + 1, "]")) : mem_strndup(host, strcspn(host, ":"));
+    return one_of(name, g->allowed_hosts);
+}
+
 static void route_request(struct httpd_request *req, void *userdata)
 {
     struct gateway *g = userdata;
+    if (!is_host_allowed(g, req)) {
+        enum { MISDIRECTED_REQUEST = 421, PERMISSION_DENIED = 7 };
+        reply_error(req, MISDIRECTED_REQUEST, PERMISSION_DENIED, "the host is not in --host-whitelist");
+        return;
+    }
     const struct route *route = g->monitors_only ? NULL : route_find_json(httpd_path(req));
     if (!route) {
         handle_monitor(g->server, req);
@@ -238,6 +255,8 @@ struct gateway *gateway_start(struct server *s, const struct gateway_options *o,
     g->max_txn_ops = o->max_txn_ops;
     g->max_request = o->max_request;
     g->monitors_only = o->monitors_only;
+    g->max_streams = o->max_streams;
+    g->allowed_hosts = o->allowed_hosts;
     pthread_mutex_init(&g->lock, NULL);
     pthread_mutex_init(&g->rpc_lock, NULL);
     const struct tls_files_options *files =

@@ -17,7 +17,9 @@ struct gateway_options {
     const char *address;          /* "0.0.0.0:2379" */
     const struct client_tls *tls; /* NULL without TLS; outlives the gateway */
     size_t max_request, max_txn_ops;
-    bool monitors_only; /* serves health and metrics, but not the API */
+    int64_t max_streams;       /* gRPC calls on one connection; 0: no limit */
+    const char *allowed_hosts; /* for HTTP, joined by commas; NULL or "*": all. Borrowed */
+    bool monitors_only;        /* serves health and metrics, but not the API */
 };
 /* Several may share a server (one a listen URL). */
 struct gateway *gateway_start(struct server *s, const struct gateway_options *o,

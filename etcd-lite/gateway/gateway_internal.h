@@ -16,6 +16,8 @@ struct gateway {
     struct tls_end tls; /* of gRPC connections */
     struct httpd *httpd;
     size_t max_request, max_txn_ops;
+    int64_t max_streams;
+    const char *allowed_hosts;
     bool monitors_only;
     pthread_mutex_t lock; /* of streams */
     struct watch_stream *streams;

@@ -52,6 +52,7 @@ void gateway_add_rpc(void *gateway, int fd)
         cleanup_error struct error *e = NULL;
         g->rpc_methods = methods_of_routes();
         g->rpc = rpc_server_start(&(struct rpc_server_options){.methods = g->rpc_methods,
+ .max_streams = g->max_streams,
                                                                .n_methods = route_count,
                                                                .max_message =
                                                                    g->max_request + OVERHEAD,

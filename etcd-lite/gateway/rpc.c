@@ -438,8 +438,10 @@ struct rpc_server *rpc_server_start(const struct rpc_server_options *o, struct e
         {GRPC_ARG_INTEGER, (char *)GRPC_ARG_HTTP2_MAX_PING_STRIKES, {.integer = 0}},
         {GRPC_ARG_INTEGER, (char *)GRPC_ARG_ENABLE_CHANNELZ, {.integer = 0}},
         {GRPC_ARG_INTEGER, (char *)GRPC_ARG_MAX_CHANNEL_TRACE_EVENT_MEMORY_PER_NODE, {.integer = 0}},
+        {GRPC_ARG_INTEGER, (char *)GRPC_ARG_MAX_CONCURRENT_STREAMS, {.integer = (int)o->max_streams}}, /* the last */
     };
-    grpc_channel_args channel_args = {ARRAY_LEN(args), args};
+    bool limits_streams = o->max_streams > 0 && o->max_streams <= INT32_MAX;
+    grpc_channel_args channel_args = {ARRAY_LEN(args) - !limits_streams, args};
     s->queue = lib->grpc_completion_queue_create_for_next(NULL);
     s->grpc = lib->grpc_server_create(&channel_args, NULL);
     s->credentials = lib->grpc_insecure_server_credentials_create();

@@ -26,7 +26,8 @@ struct rpc_method {
 struct rpc_server_options {
     const struct rpc_method *methods;
     size_t n_methods;
-    size_t max_message; /* bytes, of requests */
+    size_t max_message;  /* bytes, of requests */
+    int64_t max_streams; /* on one connection; 0: no limit */
     void *userdata;
 };
 struct rpc_server *rpc_server_start(const struct rpc_server_options *o, struct error **err);

@@ -36,7 +36,7 @@ reports '' controller-manager "${DELEGATING[@]}" --service-account-private-key-f
     --requestheader-client-ca-file="$pki/ca.crt" --enable-hostpath-provisioner=true
 reports '' scheduler "${DELEGATING[@]}"
 reports '' kube-proxy --conntrack-max-per-core=0 --feature-gates=AllowServiceExternalIPs=true
-reports '' etcd-lite --auto-tls=false --peer-auto-tls=false --enable-grpc-gateway --proxy=off --host-whitelist='*'
+reports '' etcd-lite --auto-tls=false --peer-auto-tls=false --enable-grpc-gateway --proxy=off
 reports '' kubelet --authorization-mode=Webhook --protect-kernel-defaults=true --streaming-connection-idle-timeout=5m --event-qps=0 \
     --make-iptables-util-chains=true --runtime-cgroups=/a --enforce-node-allocatable=pods "$(kubelet_config 'failSwapOn: false,
     authentication: {webhook: {enabled: true, cacheTTL: 0s}}, enforceNodeAllocatable: [pods], podLogsDir: /var/log/pods, qosReserved: {},
@@ -53,7 +53,7 @@ echo '--- {apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration
 reports 'the encryption of "secret"' apiserver --encryption-provider-config="$WORK/encryption.yaml"
 reports AllowServiceExternalIPs kube-proxy --feature-gates=AllowServiceExternalIPs=false
 reports --enable-grpc-gateway etcd-lite --enable-grpc-gateway=0
-ETCD_HOST_WHITELIST=a ETCD_MAX_WALS=5 reports ETCD_HOST_WHITELIST etcd-lite
+ETCD_WAL_DIR=/a ETCD_MAX_WALS=5 reports ETCD_WAL_DIR etcd-lite
 reports --enforce-node-allocatable kubelet --enforce-node-allocatable=pods,kube-reserved
 reports 'enforceNodeAllocatable qosReserved authentication.anonymus' kubelet \
     "$(kubelet_config 'enforceNodeAllocatable: [pods, system-reserved], qosReserved: {memory: 50%}, authentication: {anonymus: {}}')"

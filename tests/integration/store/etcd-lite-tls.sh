@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The store's TLS versions and cipher suites, for HTTP clients, gRPC clients and other members.
+# The store's TLS versions and cipher suites, for HTTP clients, gRPC clients and other members; and its other limits for clients.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/store.sh
@@ -33,6 +33,16 @@ store_start 2 --tls-max-version=TLS1.2 --cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_
 check "members that speak only TLS 1.2 form a cluster" eventually 20 healthy 1 2
 check_equal "--tls-max-version refuses TLS 1.3" "$NONE $NONE" "$(on_all_ports 1 -tls1_3) $(on_all_ports 2 -tls1_3)"
 check_equal "a client that offers it gets a configured suite" "$(thrice $ALLOWED)" "$(on_all_ports 2)"
+
+store_stop 2
+plain=http://127.0.0.1:$((STORE_PORT + 9))
+store_start 2 --listen-client-urls="$(client 2),$plain" --host-whitelist=store.example,::1 --max-concurrent-streams=7
+check "--host-whitelist does not apply with TLS" eventually 20 healthy 2
+for pair in store.example:200 '[::1]:2379:200' other.example:2379:421; do
+    check_equal "the host ${pair%:*} without it" "${pair##*:}" \
+        "$(curl -so /dev/null -w '%{http_code}' -H "Host: ${pair%:*}" $plain/version)"
+done
+check_output "--max-concurrent-streams is announced" 'MAX_CONCURRENT_STREAMS.*:7]' nghttp -nv $plain/
 
 refuses() { check_fails "$2 is refused" "$1" build/bin/etcd-lite --validate-only "${@:2}"; }
 refuses 'must be TLS1.2 or TLS1.3' --tls-min-version=VersionTLS13
