@@ -268,6 +268,7 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
         }
         if (is_long && name_matches("version", typed, n)) {
             printf("Kubernetes %s (Skiff %s)\n", KUBERNETES_VERSION, SKIFF_VERSION);
+            report_unenforced(protective); /* skiff checks a command line this way */
             return false;
         }
         const struct flag *found = name_matches("v", typed, n) ? &verbosity_flag : NULL;
