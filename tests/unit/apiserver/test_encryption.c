@@ -3,6 +3,7 @@
 #include <unistd.h>
 #include "apiserver/encryption/config.h"
 #include "apiserver/encryption/encryption.h"
+#include "apiserver/kinds/builtin.h"
 #include "common/base/mem.h"
 #include "tests/unit/suite.h"
 
@@ -16,6 +17,7 @@ static const char *const ciphers[] = {"aescbc", "aesgcm", "secretbox"};
 
 static void start(void)
 {
+    kinds_register();
     cleanup_buf struct buf text = {0};
     buf_adds(&text, HEAD "resources: [");
     for (size_t i = 0; i < ARRAY_LEN(ciphers); i++)
