@@ -61,6 +61,8 @@ static bool run_skiff(const struct bundled_images *images, const char *option, c
     if (child_run(&command, &failure) == 0)
         return true;
     const char *reason = output.len ? output.data : error_message(failure);
+    const char *after_log = strstr(reason, "\nskiff: ");
+    reason = after_log ? after_log + 1 : reason;
     error_setf(err, "%.*s", (int)strcspn(reason, "\n"), reason);
     return false;
 }

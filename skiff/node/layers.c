@@ -2,6 +2,7 @@
  * containerd unpack the others again. A layer is recorded only after it has been synced, so a power
  * cut at any moment costs at most some needless unpacking. */
 #include "skiff/node/layers.h"
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/file.h>
@@ -9,6 +10,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
+#include "common/base/text.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
@@ -16,6 +18,10 @@
 #include "skiff/node/runtime.h"
 
 #define RECOVERY_REQUEST RUN_DIR "/recover-layers"
+#define REPAIR_LOCK      RUN_DIR "/repair-layers"
+#define CTR(socket)      "ctr", "--address", (socket), "--namespace", "k8s.io"
+/* The name of a temporary snapshot, and of a temporary lease. */
+#define TEMPORARY "skiff-repair"
 
 static const char *root_of(const struct machine *machine)
 {
@@ -43,8 +49,8 @@ static bool run_on_snapshots(const struct machine *machine, const char *verb, co
         error_setf(err, "containerd has not created %s", socket);
         return false;
     }
-    return process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "snapshots",
-                            "--snapshotter", runtime_current_snapshotter(machine), verb, argument),
+    return process_run(ARGV(CTR(socket), "snapshots", "--snapshotter",
+                            runtime_current_snapshotter(machine), verb, argument),
                        -1, output, err);
 }
 
@@ -63,7 +69,8 @@ static void snapshots_clear(struct snapshots *list)
 }
 #define cleanup_snapshots __attribute__((cleanup(snapshots_clear)))
 
-/* ctr prints the columns KEY, PARENT and KIND. The parent may be empty. */
+/* ctr prints the columns KEY, PARENT and KIND. The parent may be empty, and the key of a layer that
+ * was being unpacked has a blank. */
 static bool list_snapshots(void *argument, struct error **err)
 {
     struct snapshots *list = argument;
@@ -73,7 +80,12 @@ static bool list_snapshots(void *argument, struct error **err)
     for (char *rest = output.data, *line; (line = strsep(&rest, "\n"));) {
         struct snapshot s = {0};
         char kind[256] = "";
+        char *blank = text_after(line, "extract-") ? strstr(line, " sha") : NULL;
+        if (blank)
+            *blank = '_';
         int columns = sscanf(line, "%255s %255s %255s", s.name, s.parent, kind);
+        if (blank && (size_t)(blank - line) < strlen(s.name))
+            s.name[blank - line] = ' ';
         if (columns < 2)
             continue;
         s.is_layer = strcmp(columns == 2 ? s.parent : kind, "Committed") == 0;
@@ -88,16 +100,44 @@ static bool is_unrecorded(const struct snapshot *s, const char *record)
     return s->is_layer && !(record && strstr(record, s->name));
 }
 
+/* containerd refuses to delete a layer if its garbage collector has ever removed a child of it. So
+ * this takes away the images' references, which an unpack restores, and runs that collector. */
+static bool collect_as_garbage(const struct machine *machine, const char *layer, struct error **err)
+{
+    cleanup_free char *socket = containerd_socket(machine);
+    const char *snapshotter = runtime_current_snapshotter(machine);
+    cleanup_free char *filter =
+        mem_printf("labels.\"containerd.io/gc.ref.snapshot.%s\"==\"%s\"", snapshotter, layer);
+    cleanup_free char *no_label = mem_printf("containerd.io/gc.ref.snapshot.%s=", snapshotter);
+    cleanup_buf struct buf configs = {0};
+    if (!process_run(ARGV(CTR(socket), "content", "list", "--quiet", filter), -1, &configs, err))
+        return false;
+    for (char *rest = configs.data, *line; (line = strsep(&rest, "\n"));)
+        if (text_after(line, "sha") &&
+            !process_run(ARGV(CTR(socket), "content", "label", line, no_label), -1, NULL, err))
+            return false;
+    process_run(ARGV(CTR(socket), "leases", "create", "--id", TEMPORARY), -1, NULL, NULL);
+    if (!process_run(ARGV(CTR(socket), "leases", "delete", "--sync", TEMPORARY), -1, NULL, err))
+        return false;
+    if (!run_on_snapshots(machine, "info", layer, NULL, NULL))
+        return true;
+    error_setf(err, "containerd still refers to it");
+    return false;
+}
+
 /* Whatever is built on a snapshot must go first. Its containers must have ended. */
-static void remove_with_children(struct snapshots *list, struct snapshot *s)
+static bool remove_with_children(struct snapshots *list, struct snapshot *s)
 {
     for (size_t i = 0; i < list->count; i++)
         if (*list->items[i].name && strcmp(list->items[i].parent, s->name) == 0)
             remove_with_children(list, &list->items[i]);
     cleanup_error struct error *err = NULL;
-    if (!run_on_snapshots(list->machine, "delete", s->name, NULL, &err))
+    bool ok = run_on_snapshots(list->machine, "delete", s->name, NULL, NULL) ||
+              collect_as_garbage(list->machine, s->name, &err);
+    if (!ok)
         log_warn("Could not remove a snapshot", "name", s->name, "err", error_message(err));
     *s = (struct snapshot){0};
+    return ok;
 }
 
 /* containerd would unpack an image for its next container, but not for an image volume. The third
@@ -106,9 +146,9 @@ static void unpack_images(const struct machine *machine)
 {
     cleanup_free char *socket = containerd_socket(machine);
     cleanup_buf struct buf output = {0};
-    process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "check",
-                     "--snapshotter", runtime_current_snapshotter(machine)),
-                -1, &output, NULL);
+    process_run(
+        ARGV(CTR(socket), "images", "check", "--snapshotter", runtime_current_snapshotter(machine)),
+        -1, &output, NULL);
     struct strmap done = {0};
     for (char *rest = output.data, *line; (line = strsep(&rest, "\n"));) {
         char digest[256];
@@ -126,15 +166,13 @@ static void unpack_images(const struct machine *machine)
 static bool has_lost_files(const struct machine *machine, const char *layer)
 {
     cleanup_free char *socket = containerd_socket(machine);
-    cleanup_free char *view = mem_printf("skiff-check-%ld", (long)getpid());
     cleanup_buf struct buf output = {0};
-    if (!process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "snapshots",
-                          "--snapshotter", runtime_current_snapshotter(machine), "view", view,
-                          layer),
+    if (!process_run(ARGV(CTR(socket), "snapshots", "--snapshotter", "overlayfs", "prepare",
+                          TEMPORARY, layer),
                      -1, &output, NULL))
         return strstr(buf_str(&output), "failed to stat parent") &&
                strstr(buf_str(&output), "no such file or directory");
-    run_on_snapshots(machine, "delete", view, NULL, NULL);
+    run_on_snapshots(machine, "delete", TEMPORARY, NULL, NULL);
     return false;
 }
 
@@ -146,12 +184,10 @@ struct users {
 static bool list_users(const struct machine *machine, struct users *users, struct error **err)
 {
     cleanup_free char *socket = containerd_socket(machine);
-    return process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "containers",
-                            "list", "--quiet", "labels.\"io.cri-containerd.kind\"!=sandbox"),
+    return process_run(ARGV(CTR(socket), "containers", "list", "--quiet",
+                            "labels.\"io.cri-containerd.kind\"!=sandbox"),
                        -1, &users->containers, err) &&
-           process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "tasks", "list",
-                            "--quiet"),
-                       -1, &users->tasks, err);
+           process_run(ARGV(CTR(socket), "tasks", "list", "--quiet"), -1, &users->tasks, err);
 }
 
 /* A container's snapshot is named by its ID. */
@@ -165,31 +201,42 @@ static bool is_running_on(const struct snapshots *list, const struct snapshot *s
     return strstr(buf_str(&users->containers), s->name) && strstr(buf_str(&users->tasks), s->name);
 }
 
+static bool remove_lost_layers(struct snapshots *list, const struct users *users,
+                               struct error **err)
+{
+    const char *problem = NULL;
+    run_on_snapshots(list->machine, "delete", TEMPORARY, NULL,
+                     NULL); /* of a repair that was killed */
+    for (struct snapshot *s = list->items; s && s < list->items + list->count; s++) {
+        if (!s->is_layer || !has_lost_files(list->machine, s->name))
+            continue;
+        log_info("A layer has lost its files", "name", s->name);
+        if (is_running_on(list, s, users)) /* what they have written would be lost */
+            problem = "delete the pods that still run on it";
+        else if (!remove_with_children(list, s))
+            problem = "containerd does not remove it";
+    }
+    if (problem)
+        error_setf(err, "a layer has lost its files; %s", problem);
+    return !problem;
+}
+
 bool layers_repair(const struct machine *machine, struct error **err)
 {
+    cleanup_close int lock = open(REPAIR_LOCK, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (lock < 0 || flock(lock, LOCK_EX) != 0) {
+        error_set_errno(err, errno, "lock " REPAIR_LOCK);
+        return false;
+    }
     cleanup_snapshots struct snapshots list = {.machine = machine};
     struct users users = {0};
-    bool ok = list_snapshots(&list, err) && list_users(machine, &users, err);
-    const char *busy = NULL;
-    for (size_t i = 0; ok && i < list.count; i++) {
-        struct snapshot *s = &list.items[i];
-        if (!s->is_layer || !has_lost_files(machine, s->name))
-            continue;
-        if (is_running_on(&list, s, &users)) { /* what they have written would be lost */
-            busy = s->name;
-            continue;
-        }
-        log_info("Removing a layer whose files are missing", "name", s->name);
-        remove_with_children(&list, s);
-    }
+    bool ok = !same_text(runtime_current_snapshotter(machine), "overlayfs") ||
+              (list_snapshots(&list, err) && list_users(machine, &users, err) &&
+               remove_lost_layers(&list, &users, err));
     buf_free(&users.containers);
     buf_free(&users.tasks);
-    if (ok)
-        unpack_images(machine);
-    if (busy)
-        error_setf(err, "the layer %s has lost its files; delete the pods that still run on it",
-                   busy);
-    return ok && !busy;
+    unpack_images(machine);
+    return ok;
 }
 
 static bool is_first_start(const struct machine *machine)

@@ -11,8 +11,8 @@ bool layers_note_boot(const struct machine *machine, struct error **err);
 /* Does a requested recovery, which must come before any container starts. It waits for containerd,
  * and fails only if that does not answer. */
 bool layers_recover(const struct machine *machine, struct error **err);
-/* Removes the layers whose directories are missing, unless a container runs on them, and unpacks
- * all images that are not unpacked. */
+/* Removes the layers of overlayfs whose directories are missing, unless a container runs on them,
+ * and unpacks all images that are not unpacked. */
 bool layers_repair(const struct machine *machine, struct error **err);
 /* Syncs and records the layers that are new. It costs one stat() while no snapshot has changed. */
 bool layers_record(const struct machine *machine, struct error **err);
