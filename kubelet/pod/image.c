@@ -104,6 +104,7 @@ static char *explain_failure(const char *error, bool repairs)
 {
 #define UNREACHABLE "this node does not reach the registry; `skiff image` imports an image without one"
     static const char *const advice[][2] = {
+        {"proxyconnect ", "this node does not reach its proxy; check the setting httpProxy"},
         {"dial tcp: lookup ", UNREACHABLE},
         {"network is unreachable", UNREACHABLE},
         {"no route to host", UNREACHABLE},
