@@ -449,7 +449,8 @@ bool change_try(struct change *change, const cJSON *revision, struct error **err
     bool differs = !revision_equal(json_get(machine->state, "applied"), revision);
     if (differs && !write_backup(change, health & HEALTH_API, err))
         return false;
-    unsigned effects = measure_effects(machine, revision, health);
+    /* The user who asks for an earlier revision gets it back as it was. */
+    unsigned effects = change->is_rollback ? 0 : measure_effects(machine, revision, health);
     health |= (unsigned)json_int(machine->state, "trial.healthBefore", 0);
     record_data_format(change, revision);
     if (!record_trial(change, revision, health, effects, err))
