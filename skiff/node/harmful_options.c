@@ -3,6 +3,7 @@
 #include "common/api/quantity.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/program/component.h"
 #include "skiff/base/files.h"
 #include "skiff/node/component_option.h"
 #include "skiff/node/components.h"
@@ -49,17 +50,31 @@ static bool check_sizes(const char *value, struct error **err)
     return true;
 }
 
+static bool check_grace_period(const char *value, struct error **err)
+{
+    enum { HEARTBEAT_MS = 10000 };
+    int64_t ms = 0;
+    if (!component_parse_duration(value, &ms) || ms > HEARTBEAT_MS)
+        return true;
+    error_setf(err, "kubelets report every 10s, so healthy nodes would count as lost; use 20s or "
+                    "more, or lower their node-lease-duration-seconds");
+    return false;
+}
+
 static const struct option {
     const char *component, *flag, *field;
     bool (*check)(const char *value, struct error **err);
+    const char *excuses; /* flags of the kubelet with which any value may be right, or NULL */
 } options[] = {
-    {"controller-manager", "controllers", NULL, check_controllers},
-    {"kubelet", "resolv-conf", "resolvConf", check_resolver_file},
-    {"kubelet", "container-log-max-size", "containerLogMaxSize", check_log_size},
-    {"kubelet", "kube-reserved", NULL, check_sizes},
-    {"kubelet", "system-reserved", NULL, check_sizes},
-    {"kubelet", "eviction-hard", NULL, check_sizes},
-    {"kubelet", "eviction-soft", NULL, check_sizes},
+    {"controller-manager", "controllers", NULL, check_controllers, NULL},
+    {"controller-manager", "node-monitor-grace-period", NULL, check_grace_period,
+     "node-lease-duration-seconds,config,config-dir"},
+    {"kubelet", "resolv-conf", "resolvConf", check_resolver_file, NULL},
+    {"kubelet", "container-log-max-size", "containerLogMaxSize", check_log_size, NULL},
+    {"kubelet", "kube-reserved", NULL, check_sizes, NULL},
+    {"kubelet", "system-reserved", NULL, check_sizes, NULL},
+    {"kubelet", "eviction-hard", NULL, check_sizes, NULL},
+    {"kubelet", "eviction-soft", NULL, check_sizes, NULL},
 };
 
 /* NULL if it is not given. Skiff's own values need no check. */
@@ -76,6 +91,10 @@ bool harmful_options_check(const struct machine *former, const struct machine *m
                            struct error **err)
 {
     for (const struct option *option = options; option < options + ARRAY_LEN(options); option++) {
+        if (option->excuses &&
+            settings_find_arg(machine->settings, "nodeRegistration.kubeletExtraArgs",
+                              option->excuses))
+            continue;
         cleanup_free char *value = value_of(option, machine);
         cleanup_free char *old = value ? value_of(option, former) : NULL;
         if (!value || !*value || (old && same_text(old, value)) || option->check(value, err))

@@ -148,6 +148,10 @@ static const char *const harmful[][2] = {
     {"controllerManager: {extraArgs: {controllers: -ttl}}", "as in \"*,-ttl\""},
     {"controllerManager: {extraArgs: {controllers: 'bootstrapsigner,-ttl'}}", "with a star"},
     {"controllerManager: {extraArgs: {controllers: '-ttl,*'}}", NULL},
+    {"controllerManager: {extraArgs: {node-monitor-grace-period: 5s}}", "report every 10s"},
+    {"controllerManager: {extraArgs: {node-monitor-grace-period: 5s}}\n" KUBELET(
+         "node-lease-duration-seconds: 4"),
+     NULL},
     {KUBELET("resolv-conf: /etc/missing.conf"), "resolv-conf: there is no such file"},
     {KUBELET("resolv_conf: /etc"), "resolv-conf: there is no such file"},
     {KUBELET("resolv-conf: ''"), NULL},
