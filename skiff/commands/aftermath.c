@@ -1,6 +1,8 @@
 #include "skiff/commands/aftermath.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "skiff/base/console.h"
+#include "skiff/base/network.h"
 #include "skiff/base/tree.h"
 #include "skiff/cluster/node_flags.h"
 #include "skiff/commands/steps.h"
@@ -45,6 +47,19 @@ static void mention_ingress_address(const struct machine *before, const struct m
                                                                             : "your load balancer");
 }
 
+/* This is no reason for a rollback, because a load balancer may refuse its own backends. */
+static void check_new_endpoint(const struct machine *before, const struct machine *machine)
+{
+    const char *endpoint = settings_text(machine->settings, "controlPlaneEndpoint");
+    int port = API_PORT;
+    cleanup_free char *host = *endpoint ? network_split_port(endpoint, &port) : NULL;
+    cleanup_error struct error *failure = NULL;
+    if (host && !same_text(endpoint, settings_text(before->settings, "controlPlaneEndpoint")) &&
+        !network_can_connect(host, port, NETWORK_CONNECT_MS, &failure))
+        console_warn("machines will join at controlPlaneEndpoint, which this one cannot reach: %s",
+                     error_message(failure));
+}
+
 void aftermath_run(const cJSON *former, const struct machine *machine)
 {
     const struct machine before = {.settings = (cJSON *)former, .state = machine->state};
@@ -64,6 +79,8 @@ void aftermath_run(const cJSON *former, const struct machine *machine)
             "`kubectl delete node %s`.",
             machine_name(machine));
     mention_former_images(former, machine);
-    if (former)
-        mention_ingress_address(&before, machine);
+    if (!former)
+        return;
+    mention_ingress_address(&before, machine);
+    check_new_endpoint(&before, machine);
 }
