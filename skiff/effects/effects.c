@@ -83,7 +83,7 @@ static bool wants_joining(const struct machine *machine)
 
 /* An interrupted change has the bits in its state file, so add new rows at the end. */
 static const struct effect {
-    const char *topic; /* NULL: status has a line of its own for it */
+    const char *topic; /* NULL: only for changes, and the test words its errors itself */
     bool (*is_wanted)(const struct machine *machine);
     bool (*test)(struct effect_test *test, struct error **err);
     enum problem_id problem;
@@ -96,12 +96,13 @@ static const struct effect {
      false},
     {"pods", wants_pods, effect_pods, PROBLEM_POD_START_FAILED, 30000, true},
     {"logs", wants_logs, effect_logs, PROBLEM_LOGS_UNREADABLE, 3000, true},
-    {NULL, wants_pod_paths, effect_pod_paths, PROBLEM_NETWORK_TEST_FAILED, 3000, true},
-    {NULL, wants_cluster_names, effect_cluster_names, PROBLEM_NETWORK_TEST_FAILED, 3000, true},
+    {NULL, wants_pod_paths, effect_pod_paths, PROBLEM_COUNT, 3000, true},
+    {NULL, wants_cluster_names, effect_cluster_names, PROBLEM_COUNT, 3000, true},
     {"outside names", wants_outside_names, effect_outside_names, PROBLEM_OUTSIDE_NAMES_UNRESOLVED,
      6000, true},
     {"ingress", wants_ingress, effect_ingress, PROBLEM_INGRESS_UNREACHABLE, 3000, true},
     {"joining", wants_joining, effect_joining, PROBLEM_JOIN_IMPOSSIBLE, 3000, false},
+    {NULL, machine_is_control_plane, effect_pod_credentials, PROBLEM_COUNT, 3000, false},
 };
 
 static bool differs(const struct machine *a, const struct machine *b, const char *setting)
@@ -219,7 +220,7 @@ bool effects_wait(const struct machine *machine, unsigned set, struct error **er
         if (!(set & 1U << i) || !effects[i].is_wanted(machine) || run(&effects[i], &test, &failure))
             continue;
         cleanup_error struct error *worded = NULL;
-        if (!problem_of(failure))
+        if (effects[i].topic)
             problem_set(&worded, effects[i].problem, ARGV(error_message(failure)));
         error_setf(err, "%s", error_message(worded ? worded : failure));
         return false;

@@ -7,12 +7,12 @@
 
 struct effect_result {
     const char *topic;
-    enum problem_id problem;   /* words the error, unless that is a problem itself */
+    enum problem_id problem;   /* words the error */
     const struct error *error; /* NULL unless the test has failed */
     const char *summary;       /* otherwise what works, or why it was not tested */
 };
 /* Runs the tests that apply to this machine, except those of cluster/pod_paths.h, which status
- * makes with the pod network's. */
+ * makes with the pod network's, and one that compares the times before and after a change. */
 void effects_report(const struct machine *machine,
                     void (*report)(void *context, const struct effect_result *result),
                     void *context);

@@ -37,6 +37,9 @@ bool effect_cluster_names(struct effect_test *test, struct error **err);
 bool effect_outside_names(struct effect_test *test, struct error **err);
 bool effect_ingress(struct effect_test *test, struct error **err);
 
+/* pod_credentials.c */
+bool effect_pod_credentials(struct effect_test *test, struct error **err);
+
 /* joining.c */
 bool effect_joining(struct effect_test *test, struct error **err);
 

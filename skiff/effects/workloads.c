@@ -207,9 +207,10 @@ bool effect_pods(struct effect_test *test, struct error **err)
 /* The kubelet's own certificate authenticates it to itself, but authorizes nothing. */
 static bool kubelet_serves(struct effect_test *test, struct error **err)
 {
-    if (settings_find_arg(test->machine->settings, "apiServer.extraArgs",
+    if (!file_exists(KUBELET_CLIENT_PAIR) ||
+        settings_find_arg(test->machine->settings, "apiServer.extraArgs",
                           "kubelet-certificate-authority,kubelet-client-certificate"))
-        return effect_untested(test, "the apiserver uses certificates of yours for kubelets");
+        return effect_untested(test, "the kubelets use certificates of yours");
     cleanup_json cJSON *node =
         api_get(test->client, err, "/api/v1/nodes/%s", machine_name(test->machine));
     if (!node)

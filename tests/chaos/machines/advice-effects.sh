@@ -51,7 +51,7 @@ cured one join-impossible follow one 'skiff upgrade'
 
 must "the kubelet gets a resolv-conf" change "$(kubelet 'resolv-conf: /etc/pods.conf')"
 rm "$root/etc/pods.conf"
-cured one outside-names-unresolved,setting-harmful both change_settings one '' -- follow one 'skiff upgrade'
+cured one service-outdated,setting-harmful both change_settings one '' -- follow one 'skiff upgrade'
 
 must "a change is not tried" change "$(kubelet 'address: 127.0.0.1')"$'\nupgrade: {rollback: false}'
 cured one logs-unreadable both change_settings one '' -- follow one 'skiff upgrade'
@@ -67,6 +67,8 @@ controllers do not act|controllerManager: {extraArgs: {controllers: "bootstrapsi
 scheduler does not act|scheduler: {extraArgs: {leader-elect-resource-namespace: missing}}
 logs of this node's pods|apiServer: {extraArgs: {kubelet-certificate-authority: /etc/kubernetes/pki/etcd-ca.crt}}
 cannot reach the cluster's DNS|$(kubelet 'cluster-dns: 10.96.0.53')
+refuses the tokens of running pods|apiServer: {extraArgs: {service-account-issuer: "https://issuer.example"}}
+pods cannot verify the API|controllerManager: {extraArgs: {root-ca-file: /etc/kubernetes/pki/etcd-ca.crt}}
 no load balancer address|networking: {loadBalancerSubnet: "fd00:1::/120"}
 EOT
 
@@ -80,8 +82,12 @@ $(kubelet 'enable-debugging-handlers: false, resolv-conf: "", read-only-port: 0,
 controllerManager: {extraArgs: {controllers: "*,-deployment", use-service-account-credentials: true}}
 apiServer: {extraArgs: {enable-admission-plugins: "AlwaysPullImages,DenyServiceExternalIPs", enable-bootstrap-token-auth: false}}
 EOT
+check_output "an endpoint that does not answer causes a warning" 'warning: machines will join at' \
+    change 'controlPlaneEndpoint: 192.0.2.1:7443'
+issuers='apiServer: {extraArgs: {service-account-issuer: "https://issuer.example,https://kubernetes.default.svc.cluster.local"}}'
+must "a new issuer comes before the earlier one" change "$issuers"
 must "the only node is cordoned" k cordon one
-check "a change that replaces the add-ons' pods stays" change 'addons: {flow: true}'
+check "a change that replaces the add-ons' pods stays" change "$issuers"$'\naddons: {flow: true}'
 must "the node is uncordoned" k uncordon one
 recovers "status finds nothing wrong" on one skiff status
 finish

@@ -49,4 +49,11 @@ dd if=/dev/zero of="$MACHINES/two/var/lib/skiff/containerd/io.containerd.metadat
 power_on two
 cured two runtime-database-damaged follow two 'skiff recover'
 comes_to "the pod is back, with its image and its volume" '^started started$' diary two writer
+
+echo "-- an expired CA, without anonymous requests"
+cut_power one && cut_power two
+shift_clock $((11 * YEAR)) one two
+power_on one && power_on two
+recovers "the worker renews its certificate" \
+    openssl x509 -in "$MACHINES/two/var/lib/kubelet/pki/kubelet-client-current.pem" -noout -checkend $((11 * YEAR))
 finish
