@@ -7,7 +7,6 @@
 #include "skiff/base/network.h"
 #include "skiff/base/patience.h"
 #include "skiff/cluster/api.h"
-#include "skiff/cluster/served_ca.h"
 #include "skiff/pki/kubeconfig.h"
 
 enum { CONNECT_TIMEOUT_MS = 8000, RETRY_FOR_MS = 4000 };

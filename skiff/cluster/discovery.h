@@ -1,5 +1,6 @@
 /* The first contact of a joining machine with its cluster. */
 #pragma once
+#include "skiff/cluster/served_ca.h"
 #include "skiff/cluster/token.h"
 
 /* The ConfigMap in kube-system from which joining machines take the cluster's settings. */
@@ -22,5 +23,3 @@ bool discovery_check_name(const struct discovery *discovery, const struct machin
                           struct error **err);
 /* Returns the CA of a cluster-info ConfigMap that has this pin, or NULL. The caller frees it. */
 char *discovery_pinned_ca(const cJSON *cluster_info, const char *pin);
-
-#define CLUSTER_INFO_PATH "/api/v1/namespaces/kube-public/configmaps/cluster-info"

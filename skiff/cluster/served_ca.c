@@ -1,5 +1,6 @@
 #include "skiff/cluster/served_ca.h"
 #include <gnutls/gnutls.h>
+#include <string.h>
 #include "common/base/address.h"
 #include "common/base/mem.h"
 #include "common/base/names.h"
@@ -7,7 +8,7 @@
 #include "common/http/connection.h"
 #include "skiff/base/network.h"
 #include "skiff/base/patience.h"
-#include "skiff/cluster/discovery.h"
+#include "skiff/cluster/api.h"
 #include "skiff/pki/kubeconfig.h"
 
 enum { HANDSHAKE_TIMEOUT_MS = 10000 };

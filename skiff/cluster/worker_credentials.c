@@ -9,7 +9,6 @@
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/cluster/discovery.h"
-#include "skiff/cluster/served_ca.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/pki/kubeconfig.h"
 #include "skiff/machine/supplied_files.h"

@@ -1,5 +1,6 @@
-/* Tests of what the add-ons serve. The only packets that leave the cluster are queries for the root
- * zone to the machine's own name servers, which tell nobody anything. */
+/* Tests of the pod network and of what the add-ons serve: names and Ingresses.
+ * The only packets that leave the cluster are queries for the root zone to the machine's own name
+ * servers. Every resolver can answer those, and they name nobody. */
 #include <errno.h>
 #include <netdb.h>
 #include <resolv.h>

@@ -1,4 +1,5 @@
-/* The content store's directory is an OCI image layout without its index. Each image is imported
+/* Records the images' names, and imports the images from containerd's former content store.
+ * That store's directory is an OCI image layout without its index. Each image is imported
  * from an archive of its own, so that a damaged file costs only the images that need it. */
 #include "skiff/node/salvage.h"
 #include <sys/stat.h>
