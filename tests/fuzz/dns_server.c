@@ -78,10 +78,11 @@ static void start(void)
 static void add_reply(struct buf *out, const struct reply *reply, const uint8_t *query,
                       ssize_t size)
 {
-    assert(size > DNS_HEADER_SIZE + OPT_SIZE);
+    assert(size > DNS_HEADER_SIZE);
+    size_t opt_size = LDNS_ARCOUNT(query) ? OPT_SIZE : 0;
     buf_add(out, (uint8_t[]){query[0], query[1] ^ (reply->options & WRONG_ID)}, 2);
     buf_add(out, reply->bytes, FLAGS_AND_COUNTS);
-    buf_add(out, query + DNS_HEADER_SIZE, (size_t)size - DNS_HEADER_SIZE - OPT_SIZE);
+    buf_add(out, query + DNS_HEADER_SIZE, (size_t)size - DNS_HEADER_SIZE - opt_size);
     buf_add(out, reply->bytes + FLAGS_AND_COUNTS, reply->size - FLAGS_AND_COUNTS);
 }
 

@@ -17,9 +17,9 @@ EXPOSED = {
     " apiserver/auth/impersonate.c common/base/duration.c apiserver/audit/event.c:source_addresses,audit_event_new"
     " common/trace/otlp.c:parse_hex,traceparent_parse",
     "apiserver_token": "apiserver/auth/jwt.c apiserver/auth/oidc.c:is_for_audience,check_token",
-    "dns_message": "dns/message.c dns/answer.c dns/resolve.c dns/cache.c",
+    "dns_message": "dns/message.c dns/answer.c dns/resolve.c dns/cache.c dns/response.c",
     "dns_server": "dns/server.c:server_handle,answer_request,forward_request,write_cached,forward_done dns/server_tcp.c:handle_messages,queue_message dns/server_udp.c:receive"
-    " dns/forward.c:compose,handle_response,answered_udp,answered_tcp",
+    " dns/forward.c:on_response,retry dns/exchange.c",
     "etcd-lite_greeting": "etcd-lite/gateway/front_judge.c",
     "ingress-controller_greeting": "ingress-controller/client_hello.c ingress-controller/proxy_protocol.c:proxy_protocol_length",
 }
