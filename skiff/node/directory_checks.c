@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/linux/disks.h"
+#include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/tree.h"
 #include "skiff/node/containerd.h"
@@ -52,6 +53,17 @@ bool directory_check(const struct machine *machine, const char *path, struct err
     return access(existing, W_OK) == 0 || REFUSE(err, "%s is on a read-only file system", path);
 }
 
+static void warn_if_temporary(const char *path, const char *content)
+{
+    static const char *const temporary[] = {"/tmp", "/var/tmp", "/var/cache", "/var/log", "/run"};
+    for (size_t i = 0; i < ARRAY_LEN(temporary); i++)
+        if (is_within(path, temporary[i])) {
+            console_warn("the system may empty %s, and %s in %s would then be lost", temporary[i],
+                         content, path);
+            return;
+        }
+}
+
 /* A backup leaves its own directory out. */
 bool directory_check_backups(const struct machine *machine, const char *path, struct error **err)
 {
@@ -59,6 +71,7 @@ bool directory_check_backups(const struct machine *machine, const char *path, st
         return REFUSE(err, "backups need a directory of their own, but " PKI_DIR " is in %s", path);
     if (is_within(path, RUN_DIR))
         return REFUSE(err, RUN_DIR " is emptied at every boot");
+    warn_if_temporary(path, "the backups");
     return directory_check(machine, path, err);
 }
 
@@ -99,6 +112,7 @@ bool directory_check_containerd_root(const struct machine *machine, const char *
 {
     if (inventory_is_foreign_containerd(path))
         return REFUSE(err, "%s belongs to another containerd", path);
+    warn_if_temporary(path, "the imported images");
     return check_containerd_directory(machine, path, err) && check_nobody_is_locked_out(path, err);
 }
 

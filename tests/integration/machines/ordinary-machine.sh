@@ -77,6 +77,11 @@ echo "nameserver 192.0.2.10" | put /etc/resolv.conf
 comes_to "but not the node's own address" '^relay$' on one cat /run/skiff/resolver/upstream
 comes_to "so that may be closed to them" 203.0.113.1 look_up own
 
+cp "$MACHINES/one/etc/kubernetes/skiff.yaml" "$MACHINES/skiff.yaml"
+echo 'backup: {directory: /var/tmp/backups}' >>"$MACHINES/one/etc/kubernetes/skiff.yaml"
+check_output "a directory that the system may empty draws a warning" 'may empty /var/tmp, and the backups' on one skiff upgrade --dry-run
+put /etc/kubernetes/skiff.yaml <"$MACHINES/skiff.yaml"
+
 echo "-- an earlier release's unit has lost its directory"
 sed -i -e '/^ExecStartPre/d; /^BindPaths/d' -e 's|^ReadWritePaths=.*|ReadWritePaths=/var/log/kubernetes|' "$MACHINES/one$UNIT"
 run 'systemctl daemon-reload; systemctl stop skiff-apiserver; rm -rf /var/log/kubernetes'
