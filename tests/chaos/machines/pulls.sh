@@ -50,8 +50,11 @@ cut_power one
 check "it is damaged" dd if=/dev/zero of="$(partial_download)" bs=1M count=1 conv=notrunc
 check "an add-on's image loses its files" remove_layer_with "$CONTAINERD_ROOT"/*.overlayfs/snapshots/*/fs/usr/bin/dns
 check "and its manifest" remove_manifest_of dns
+busybox=$(ls "$CONTAINERD_ROOT"/*.overlayfs/snapshots/*/fs/bin/busybox)
+check "the layer below the unfinished one was not synced" truncate -s 0 "$busybox"
+sed -i "/$(manifest_of base | jq -r '.layers[0].digest')/d" "$CONTAINERD_ROOT/skiff-synced-layers"
 power_on one
-check "after a power cut, a damaged download is repeated" runs cut stalled-cut 90
+check "after a power cut, the damaged download and unpack are repeated" runs cut stalled-cut 90
 dns_answers() { nsenter --net=/run/netns/one dig +short +tries=1 +timeout=1 @10.96.0.10 kubernetes.default.svc.cluster.local; }
 check "and an add-on's damaged image is imported again" eventually 60 output_matches '^10.96.0.1$' dns_answers
 finish

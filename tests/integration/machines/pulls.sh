@@ -6,7 +6,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/integration/machines/pulls/set-up.sh
 SAVED=(wrapped capitals token)
 DAMAGED=(no-layer no-config no-file empty-file no-directory volume)
-set_up '{}' base pinned archived renamed stalled own cache/{app,library/hub} "${SAVED[@]}" "${DAMAGED[@]}"
+set_up '{}' base pinned archived renamed stalled own cache/{app,library/{hub,owned}} "${SAVED[@]}" "${DAMAGED[@]}"
 
 secret() { # name, the registry's entry
     jq -n --arg name "$1" --arg config "{\"auths\": {\"https://$PRIVATE/v2/\": $2}}" \
@@ -22,6 +22,7 @@ secret() { # name, the registry's entry
     secret unusable '{"auth": "robot:password"}'
 } | create
 k create secret docker-registry portless --docker-server=private.test --docker-username=someone --docker-password=else >/dev/null
+k create secret docker-registry hub --docker-username=robot --docker-password="$PASSWORD" >/dev/null
 secrets() { echo "imagePullSecrets: [$(printf '{name: %s},' "$@")]"; }
 mkdir -p "$root/etc/containerd/certs.d/own.test"
 printf '[host."http://%s"]\n' $PLAIN >"$root/etc/containerd/certs.d/own.test/hosts.toml"
@@ -37,6 +38,7 @@ on one skiff image - "$PLAIN/as-given:1@$(digest_of base)" <"$FILES/renamed.tar"
     pod mirrored other.test/app:1
     pod with-secret private.test/app:1 "$(secrets portless)"
     pod hub hub:1
+    pod owned docker.io/owned:1 "$(secrets hub)"
     pod own own.test/own:1
     pod imported "$PLAIN/imported/archived:1@$(digest_of archived)"
     pod renamed "$PLAIN/as-given:1@$(digest_of base)"
@@ -64,15 +66,17 @@ check "a hosts.toml of the user's comes first" runs own own
 comes_to "a registry without TLS that is not its own mirror gets advice" 'list its http:// URL' events without-tls
 
 # --- private images
+check "a Secret for Docker Hub is used" runs owned cache/library/owned
 k create namespace other >/dev/null
 eventually 20 k -n other get serviceaccount default
 {
     pod by-digest "$PRIVATE/pinned@$(digest_of pinned)"
     pod by-other-tag "$PRIVATE/pinned:2@$(digest_of pinned)"
     pod by-id "$(config_of pinned)" '' 'imagePullPolicy: Never'
+    pod by-short-name owned:1 '' 'imagePullPolicy: Never'
     pod_with_volume as-volume "$PRIVATE/pinned@$(digest_of pinned)"
 } | create -n other
-for name in by-digest by-other-tag by-id as-volume; do
+for name in by-digest by-other-tag by-id by-short-name as-volume; do
     comes_to "another namespace does not get a private image $name" 'Error: ErrImage(Never)?Pull' events $name
 done
 
@@ -96,6 +100,8 @@ damage() {
             eventually 20 output_matches "$(config_of "$name")" ctr images list --quiet || return
     done
     for name in no-layer no-file empty-file volume; do ctr snapshots delete "$(snapshot_of $name)" || return; done
+    # After this, containerd refuses to delete the layer.
+    ctr snapshots view collected "$(snapshot_of no-directory)" && ctr leases create --id gc && ctr leases delete --sync gc || return
     ctr content delete "$(layer_of no-layer)" "$(config_of no-config)" "$(layer_of volume)" &&
         rm "$(blob_file "$(layer_of no-file)")" && truncate -s 0 "$(blob_file "$(layer_of empty-file)")" &&
         remove_layer_with "$(grep -lx no-directory "$CONTAINERD_ROOT"/*.overlayfs/snapshots/*/fs/name)"

@@ -79,6 +79,10 @@ def add_image(name, base):
     manifest["config"] = store(json.dumps(config).encode(), "config.v1+json")
     entry = store(json.dumps(manifest).encode(), "manifest.v1+json", "_manifests/revisions")
     write(repository / "_manifests/tags/1/current/link", entry["digest"].encode())
+    if name == "archived":  # as `docker save` does, it lists platforms that it lacks
+        platforms = [{**entry, "platform": {"os": "linux", "architecture": config["architecture"]}},
+                     {**entry, "platform": {"os": "linux", "architecture": "s390x"}, "digest": "sha256:" + "0" * 64}]
+        entry = store(json.dumps({"schemaVersion": 2, "manifests": platforms}).encode(), "index.v1+json")
     entry["annotations"] = {"io.containerd.image.name": f"plain.test:5001/imported/{name}:1"}
     write(DIRECTORY / f"{name}.tar", pack({**files, "index.json": json.dumps({"schemaVersion": 2, "manifests": [entry]}).encode()}))
 
