@@ -1,5 +1,6 @@
 /* Each entry of the setting becomes a hosts.toml. The entry "*" becomes containerd's _default, and
- * lends its mirrors to the entries that name none. */
+ * lends its mirrors to the entries that name none. containerd before 2.1 gets the passwords in its
+ * main configuration instead. */
 #include "skiff/node/registries.h"
 #include <strings.h>
 #include "common/base/mem.h"
@@ -10,7 +11,7 @@
 
 #define REGISTRIES_DIR RUN_DIR "/certs.d"
 #define SEARCH_PATH    REGISTRIES_DIR ":/etc/containerd/certs.d:" CONFIG_DIR "/certs.d"
-/* Searched last, or its _default would hide the user's own files. No host has this name. */
+/* For the files that no entry names, which must not hide the user's own. No host has this name. */
 #define FALLBACK_DIR REGISTRIES_DIR "/_fallback"
 #define ANY          "*"
 #define HUB_SERVER   "registry-1.docker.io"
@@ -135,12 +136,13 @@ static void add_login(struct buf *out, const char *plugin, const char *host, con
 void registries_add_config(const cJSON *registries, int version, const char *plugin,
                            struct buf *out)
 {
+    cleanup_json cJSON *joined = join_hub_entries(registries);
+    bool has_fallback =
+        json_get(registries, ANY) || cJSON_GetArraySize(joined) > cJSON_GetArraySize(registries);
     buf_printf(out, "[%s.registry]\n", plugin);
-    toml_add_string(out, "config_path",
-                    json_get(registries, ANY) ? SEARCH_PATH ":" FALLBACK_DIR : SEARCH_PATH);
+    toml_add_string(out, "config_path", has_fallback ? SEARCH_PATH ":" FALLBACK_DIR : SEARCH_PATH);
     if (version >= CREDENTIALS_IN_HEADER_SINCE)
         return;
-    cleanup_json cJSON *joined = join_hub_entries(registries);
     const cJSON *registry, *mirror;
     cJSON_ArrayForEach (registry, joined)
         add_login(out, plugin, server_of(registry), registry);
@@ -238,10 +240,11 @@ bool registries_write_hosts(const cJSON *registries, int version, struct error *
     const cJSON *registry;
     cJSON_ArrayForEach (registry, joined) {
         cleanup_free char *text = registries_hosts_file(joined, registry->string, version);
-        cleanup_free char *path =
-            same_text(registry->string, ANY)
-                ? mem_strdup(FALLBACK_DIR "/_default/hosts.toml")
-                : mem_printf(REGISTRIES_DIR "/%s/hosts.toml", registry->string);
+        bool is_any = same_text(registry->string, ANY);
+        cleanup_free char *path = mem_printf(
+            "%s/%s/hosts.toml",
+            !is_any && json_get(registries, registry->string) ? REGISTRIES_DIR : FALLBACK_DIR,
+            is_any ? "_default" : registry->string);
         if (!file_write(path, text, 0600, err))
             return false;
     }
