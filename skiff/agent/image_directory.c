@@ -83,11 +83,14 @@ static cJSON *import_archive(const struct machine *machine, const cJSON *archive
     return entry;
 }
 
-static void import_changed(const struct machine *machine, const cJSON *archives,
+static void import_changed(const struct machine *machine, const cJSON *archives, bool is_recheck,
                            struct buf *problems)
 {
     struct error *err = NULL;
-    cleanup_json cJSON *present = layers_recover(machine, &err) ? list_usable(machine, &err) : NULL;
+    /* A containerd that is down is no problem of archives that have been imported. */
+    struct error **reported = is_recheck ? NULL : &err;
+    cleanup_json cJSON *present =
+        layers_recover(machine, reported) ? list_usable(machine, reported) : NULL;
     agent_note_problem(problems, "import the archives in " IMAGES_DIR, &err);
     if (!present)
         return;
@@ -112,7 +115,7 @@ static void import_changed(const struct machine *machine, const cJSON *archives,
 }
 
 /* Sets *database to the path of containerd's, which the caller frees. */
-static bool run_pass(const cJSON *archives, char **database)
+static bool run_pass(const cJSON *archives, bool is_recheck, char **database)
 {
     cleanup_machine struct machine machine = {0};
     cleanup_buf struct buf problems = {0};
@@ -122,7 +125,7 @@ static bool run_pass(const cJSON *archives, char **database)
     *database = mem_printf("%s/io.containerd.metadata.v1.bolt/meta.db",
                            settings_text(machine.settings, "containerd.root"));
     if (machine_runs_pods(&machine) && archives->child)
-        import_changed(&machine, archives, &problems);
+        import_changed(&machine, archives, is_recheck, &problems);
     agent_publish_problems(AGENT_IMAGES, &problems);
     return !problems.len;
 }
@@ -132,14 +135,14 @@ static int64_t modified_ns(const char *path)
     struct stat status;
     return path && stat(path, &status) == 0
                ? status.st_mtim.tv_sec * INT64_C(1000000000) + status.st_mtim.tv_nsec
-               : 0;
+               : -1;
 }
 
 static void *watch_directory(void *unused)
 {
     cleanup_json cJSON *previous = list_archives();
     cleanup_free char *database = NULL;
-    int64_t checked_ns = 0; /* the database's time before the last pass */
+    int64_t checked_ns = 0; /* the database's time before the last pass, if that succeeded */
     for (int64_t due_ms = 0, retry_ms = POLL_MS; !component_stopping(); time_sleep_ms(POLL_MS)) {
         cJSON *archives = list_archives();
         if (!json_equal(archives, previous)) { /* a file may still be growing */
@@ -148,7 +151,7 @@ static void *watch_directory(void *unused)
         } else if (time_monotonic_ms() >= due_ms &&
                    (!checked_ns || modified_ns(database) != checked_ns)) {
             int64_t before_ns = modified_ns(database);
-            bool ok = run_pass(archives, &database);
+            bool ok = run_pass(archives, checked_ns != 0, &database);
             checked_ns = ok ? before_ns : 0;
             retry_ms = ok ? POLL_MS : backoff_double(retry_ms, LAST_RETRY_MS);
             due_ms = time_monotonic_ms() + (ok ? RECHECK_MS : retry_ms);
