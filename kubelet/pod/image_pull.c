@@ -274,12 +274,14 @@ static const char *new_part(const char *first, const char *error)
 }
 
 /* The last attempt has no credential. Only then does containerd use those of its own configuration,
- * which a mirror may need. Sets *used to the index of the attempt that worked. */
+ * which a mirror may need. It is left out if the image does not exist. Sets *used to the index of
+ * the attempt that worked. */
 static char *try_credentials(struct watch *w, struct keyring *ring, cri_sandbox_config *sandbox,
                              size_t *used, struct error **err)
 {
     cleanup_buf struct buf errors = {0};
     const char *first = NULL;
+    bool is_missing = false;
     for (size_t i = 0;; i++) {
         bool is_last = i == ring->count;
         cleanup_error struct error *failure = NULL;
@@ -294,7 +296,9 @@ static char *try_credentials(struct watch *w, struct keyring *ring, cri_sandbox_
                        is_last ? "" : ring->keys[i].source);
         buf_adds(&errors, first ? new_part(first, failure->message) : failure->message);
         first = first ? first : arena_strdup(&ring->arena, failure->message);
-        if (is_last || w->is_stalled || w->cancel_ms || error_is(failure, "Unavailable")) {
+        is_missing |= error_is(failure, "NotFound");
+        if (is_last || (is_missing && i + 1 == ring->count) || w->is_stalled || w->cancel_ms ||
+            error_is(failure, "Unavailable")) {
             error_set(err, failure->code, failure->reason, "%s%s", errors.data,
                       buf_str(&ring->notes));
             return NULL;

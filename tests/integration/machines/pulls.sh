@@ -33,6 +33,7 @@ on one skiff image - "$PLAIN/as-given:1@$(digest_of base)" <"$FILES/renamed.tar"
     pod pinned "$PRIVATE/pinned:1@$(digest_of pinned)" "$(secrets wrong capitals)"
     pod refused $PRIVATE/base:1 "$(secrets banned unusable wrong)"
     pod elsewhere $PLAIN/missing:1 "$(secrets wrong)"
+    pod mistyped $PRIVATE/base:2 "$(secrets capitals)"
     pod missing $PLAIN/missing:1
     pod without-tls other.test:5001/missing:1
     pod mirrored other.test/app:1
@@ -54,6 +55,7 @@ check "the second Secret is tried when the first is wrong" runs pinned pinned
 comes_to "an event names an unusable Secret" 'InvalidImagePullSecret: .*"unusable" .*not USER:PASSWORD' events refused
 comes_to "each credential's error is shown" 'Secret "banned": .*403.*Secret "wrong": .*401.*without credentials: ' events refused
 comes_to "and a Secret that is for another registry" "Secret \"wrong\" has no entry for $PLAIN/missing" events elsewhere
+comes_to "a mistyped tag is not blamed on the credentials" 'Failed: .*base:2: not found$' events mistyped
 check_output "blobs come from another host" 'blob of token' cat "$FILES/requests"
 check_lacks "which gets no credentials" 'credentials: (Basic|Bearer)' cat "$FILES/requests"
 
@@ -88,7 +90,7 @@ comes_to "but not by another digest" 'Error: ErrImagePull' events other-digest
 
 # --- a stalled pull
 comes_to "a download stalls" 'blob of stalled' cat "$FILES/requests"
-k delete pod stalled refused elsewhere missing without-tls other-digest >/dev/null
+k delete pod stalled refused elsewhere mistyped missing without-tls other-digest >/dev/null
 pod after-stall $PLAIN/stalled:1 | create
 check "it does not outlive its pod" runs after-stall stalled
 
