@@ -1,5 +1,6 @@
 /* Each drop-in is translated to version 2 of the format, checked against the keys that Skiff
- * depends on, and merged. Then the runtime handlers get the options that they need here. */
+ * depends on, and merged. Then the runtime handlers get the options that they need here.
+ * Version 2 is the only one that containerd 1.6, 1.7 and 2 all read. */
 #include "skiff/node/containerd_merge.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"

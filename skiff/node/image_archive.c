@@ -1,5 +1,6 @@
 /* ctr reads the archives. It takes names literally, and succeeds even if it has found no image, so
- * the result is read from its output. */
+ * the result is read from its output. Each image then also gets its names in the form in which CRI
+ * looks them up. */
 #include "skiff/node/image_archive.h"
 #include <errno.h>
 #include <fcntl.h>
