@@ -260,8 +260,9 @@ static bool is_own_or_abandoned(const char *name)
 {
     const char *rest = text_after(name, PROBE_PREFIX);
     long pid = rest ? strtol(rest, NULL, 10) : 0;
-    cleanup_free char *process = mem_printf("/proc/%ld", pid);
-    return pid > 0 && (pid == getpid() || !file_exists(process));
+    cleanup_free char *path = mem_printf("/proc/%ld/comm", pid);
+    cleanup_free char *program = file_text(path);
+    return pid > 0 && (pid == getpid() || !program || !same_text(program, "skiff\n"));
 }
 
 struct deleted_pod {

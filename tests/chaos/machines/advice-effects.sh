@@ -37,7 +37,12 @@ echo "-- lost effects"
 signal one STOP controller-manager
 cured one controllers-inactive follow one journalctl systemctl
 signal one STOP scheduler
+probes() { k -n kube-system get deployments,pods -l skiff.dev/probe -o name; }
+on one systemd-run --quiet --unit killed skiff status
+recovers "a status waits for the scheduler" output_matches scheduler probes
+on one systemctl kill --signal=KILL killed
 cured one scheduler-inactive follow one journalctl systemctl
+check_empty "what the killed status left has been deleted" probes
 
 block one postrouting 'ip saddr 10.244.0.0/16 ip daddr 192.0.2.1'
 on one systemctl restart skiff-kubelet
