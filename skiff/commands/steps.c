@@ -10,6 +10,7 @@
 #include "skiff/machine/programs.h"
 #include "skiff/machine/revision.h"
 #include "skiff/node/cni_plugins.h"
+#include "skiff/node/harmful_options.h"
 #include "skiff/node/images.h"
 #include "skiff/node/kernel.h"
 #include "skiff/node/layers.h"
@@ -74,6 +75,9 @@ static bool check_flags(const void *machine, struct error **err)
 
 bool check_machine(const struct machine *machine, struct error **err)
 {
+    /* On a machine that is set up, transition_check() has looked at what changes. */
+    if (!json_bool(machine->state, "complete", false) && !harmful_options_check(NULL, machine, err))
+        return false;
     int64_t began_us = time_now_micros();
     struct task flags = {.run = check_flags, .argument = machine};
     task_start(&flags);

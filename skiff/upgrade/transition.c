@@ -156,16 +156,13 @@ static bool check(const struct machine *wanted, bool keeps_store, struct error *
                                     .state = wanted->state};
     if (!flag_checks_refuse_unsupported(wanted, err) || !machine_check_unchanged(wanted, err))
         return false;
-    bool is_new = !applied.settings || !json_bool(wanted->state, "complete", false);
-    /* A backup must restore with whatever settings it has. */
-    if (keeps_store && !harmful_options_check(is_new ? NULL : &applied, wanted, err))
-        return false;
-    if (is_new)
+    if (!applied.settings || !json_bool(wanted->state, "complete", false))
         return true;
     /* Without rollback, services may run from the new settings already, and the store be down. */
     bool may_read_store = keeps_store && settings_bool(applied.settings, "upgrade.rollback");
     return check_fixed_settings(&applied, wanted, keeps_store, err) &&
            setting_checks_run(applied.settings, wanted, err) &&
+           (!keeps_store || harmful_options_check(&applied, wanted, err)) &&
            capacity_check(&applied, wanted, keeps_store, err) &&
            (!may_read_store || check_one_way_settings(&applied, wanted, err)) &&
            (!keeps_store || addons_check_names(applied.settings, wanted, err));

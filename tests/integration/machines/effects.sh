@@ -9,6 +9,8 @@ change() { change_settings one "$1" && on one skiff upgrade --skip-backup "${@:2
 answers() { curl -sk --noproxy '*' --max-time 2 -o /dev/null "http://$1/" -o /dev/null "https://$1/"; }
 leftovers() { k -n kube-system get deployments,replicasets,pods,events -o name; }
 
+echo 'nodeRegistration: {kubeletExtraArgs: {container-log-max-size: 10m}}' >"$MACHINES/one/root/mistake.yaml"
+check_fails "a size that nobody means is refused on a new machine" 'as in 10Mi' on one skiff init --config /root/mistake.yaml
 must "init" on one skiff init
 comes_to "without a name server, status is clean" '^ok +outside names +not tested' on one skiff status
 status=$LAST_OUTPUT
@@ -22,8 +24,10 @@ echo 'nameserver 192.0.2.1' >"$MACHINES/one/etc/resolv.conf"
 comes_to "with one, outside names are tested" '^ok +outside names +the cluster' on one skiff status
 
 echo "-- a change that loses an effect"
+check_fails "is refused if the value shows it" 'nothing was changed.*with a star' \
+    change 'controllerManager: {extraArgs: {controllers: -ttl}}'
 echo '# No servers.' >"$MACHINES/one/etc/empty.conf"
-check_fails "is rolled back with the reason" 'no name server to ask' \
+check_fails "is otherwise rolled back with the reason" 'no name server to ask' \
     change 'nodeRegistration: {kubeletExtraArgs: {resolv-conf: /etc/empty.conf}}' --timeout $((8 * PATIENCE))s
 check "  as it says" has_line 'The change was rolled back' "$LAST_OUTPUT"
 

@@ -167,7 +167,8 @@ START_TEST(a_harmful_value_is_refused_unless_the_machine_runs_with_it)
 {
     cleanup_machine struct machine machine = control_plane_with(harmful[_i][0]);
     cleanup_error struct error *err = NULL;
-    ck_assert_msg(transition_check(&machine, &err) == !harmful[_i][1], "%s", harmful[_i][0]);
+    ck_assert_msg(harmful_options_check(NULL, &machine, &err) == !harmful[_i][1], "%s",
+                  harmful[_i][0]);
     ck_assert_msg(!err || strstr(err->message, harmful[_i][1]), "%s", error_message(err));
     ck_assert(harmful_options_check(&machine, &machine, NULL));
 }
