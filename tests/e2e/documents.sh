@@ -33,7 +33,7 @@ make() {
 apt() { [ "$1" = install ] && [[ $2 == ./build/skiff*.deb ]]; }
 export -f make apt
 for statement in 'skiff init' 'apt install ./skiff_1.deb && skiff join 192.0.2.10' '/opt/skiff/bin/skiff  restore b.tar.gz' 'true; sudo ls' \
-    $'skiff \\\n  reset' 'A=1 deploy/skiff init;'; do
+    $'skiff \\\n  reset' 'A=1 deploy/skiff init;' 'skiff recover --runtime' 'skiff image --repair'; do
     check "a page cannot make this suite run: ${statement//$'\n'/}" changes_this_machine "$statement"
 done
 export top

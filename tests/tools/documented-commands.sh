@@ -72,8 +72,8 @@ check_command() {
 # Such a command would replace the cluster under test or install one on this machine, wherever in a statement it stands. The suites of the
 # packages and of the installer run them, on machines of their own.
 changes_this_machine() {
-    local boundary='[^[:alnum:]_-]'
-    [[ " $1 " =~ $boundary(sudo|sudoedit|skiff[[:space:]\\]+(up|down|init|join|leave|reset|restore|upgrade|run|agent))$boundary ]]
+    local boundary='[^[:alnum:]_-]' commands='up|down|init|join|leave|reset|restore|recover|upgrade|rollback|run|agent|image --repair'
+    [[ " $1 " =~ $boundary(sudo|sudoedit|skiff[[:space:]\\]+($commands))$boundary ]]
 }
 
 check_document() {
