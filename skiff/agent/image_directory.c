@@ -15,6 +15,7 @@
 #include "skiff/agent/tasks.h"
 #include "skiff/base/files.h"
 #include "skiff/base/json_file.h"
+#include "skiff/node/containerd.h"
 #include "skiff/node/image_archive.h"
 #include "skiff/node/image_repair.h"
 #include "skiff/node/layers.h"
@@ -122,8 +123,7 @@ static bool run_pass(const cJSON *archives, bool is_recheck, char **database)
     if (!agent_load_machine(&machine, NULL))
         return false;
     free(*database);
-    *database = mem_printf("%s/io.containerd.metadata.v1.bolt/meta.db",
-                           settings_text(machine.settings, "containerd.root"));
+    *database = containerd_database(&machine);
     if (machine_runs_pods(&machine) && archives->child)
         import_changed(&machine, archives, is_recheck, &problems);
     agent_publish_problems(AGENT_IMAGES, &problems);

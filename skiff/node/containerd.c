@@ -25,6 +25,12 @@
 #define CRI          "plugins.\"" CRI_PLUGIN "\""
 #define REFUSAL_FILE RUN_DIR "/containerd-refusal"
 
+char *containerd_database(const struct machine *machine)
+{
+    return mem_printf("%s/io.containerd.metadata.v1.bolt/meta.db",
+                      settings_text(machine->settings, "containerd.root"));
+}
+
 char *containerd_socket(const struct machine *machine)
 {
     return mem_printf("%s/containerd.sock", settings_text(machine->settings, "containerd.state"));

@@ -3,8 +3,9 @@
 #pragma once
 #include "skiff/machine/machine.h"
 
-/* The caller frees the results of these two. */
+/* The caller frees the results of these three. */
 char *containerd_socket(const struct machine *machine);
+char *containerd_database(const struct machine *machine); /* the path of meta.db */
 /* For the fingerprint: the configuration with the candidates in place of what trials choose. */
 char *containerd_config(const struct machine *machine);
 /* Writes the configuration and the registries' files, and links the CNI plugins. */

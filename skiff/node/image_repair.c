@@ -94,6 +94,13 @@ static void forget_if_damaged(const struct machine *machine, const char *socket,
 
 bool image_repair(const struct machine *machine, struct error **err)
 {
+    /* containerd keeps its database open when the directory goes. The files may all be intact. */
+    cleanup_free char *database = containerd_database(machine);
+    if (!file_exists(database)) {
+        error_setf(err, "%s has no database; it has been moved, or its disk is missing",
+                   settings_text(machine->settings, "containerd.root"));
+        return false;
+    }
     cleanup_free char *socket = containerd_socket(machine);
     cleanup_buf struct buf digests = {0};
     if (!process_run(ARGV(CTR(socket), "content", "list", "--quiet"), -1, &digests, err))

@@ -4,6 +4,7 @@
 #include "skiff/base/bolt.h"
 #include "skiff/base/deletion.h"
 #include "skiff/base/files.h"
+#include "skiff/node/containerd.h"
 #include "skiff/node/runtime.h"
 #include "skiff/node/salvage.h"
 
@@ -30,8 +31,7 @@ static bool check_database(const char *path, struct error **err)
 
 bool runtime_data_check(const struct machine *machine, struct error **err)
 {
-    cleanup_free char *metadata =
-        mem_printf("%s/io.containerd.metadata.v1.bolt/meta.db", root_of(machine));
+    cleanup_free char *metadata = containerd_database(machine);
     cleanup_free char *snapshots =
         mem_printf("%s/io.containerd.snapshotter.v1.%s/metadata.db", root_of(machine),
                    runtime_current_snapshotter(machine));

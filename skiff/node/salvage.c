@@ -30,7 +30,7 @@ static char *path_in_root(const struct machine *machine, const char *name)
 void salvage_record_images(const struct machine *machine)
 {
     static struct timespec handled;
-    cleanup_free char *database = path_in_root(machine, "io.containerd.metadata.v1.bolt/meta.db");
+    cleanup_free char *database = containerd_database(machine);
     cleanup_free char *socket = containerd_socket(machine);
     cleanup_buf struct buf listing = {0};
     struct stat status;

@@ -94,6 +94,13 @@ k delete pod stalled refused elsewhere mistyped missing without-tls other-digest
 pod after-stall $PLAIN/stalled:1 | create
 check "it does not outlive its pod" runs after-stall stalled
 
+# --- a directory that has been moved, or whose disk is missing
+blobs=$(ctr content list --quiet)
+on one mount -t tmpfs none /var/lib/skiff/containerd
+check_fails "a repair does not take a missing directory for lost files" 'has no database' on one skiff image --repair
+on one umount --lazy /var/lib/skiff/containerd
+check_empty "so containerd forgets no blob" comm -23 <(sort <<<"$blobs") <(ctr content list --quiet | sort)
+
 # --- damaged images
 damage() {
     local name
