@@ -195,10 +195,9 @@ void effects_report(const struct machine *machine,
         if (!effect->topic || !effect->is_wanted(machine))
             continue;
         cleanup_error struct error *failure = NULL;
-        if (run(effect, &test, &failure) && test.untested)
-            buf_printf(&test.summary, "not tested, because %s", test.untested);
+        run(effect, &test, &failure);
         report(context, &(struct effect_result){effect->topic, effect->problem, failure,
-                                                buf_str(&test.summary)});
+                                                test.untested, buf_str(&test.summary)});
     }
 }
 

@@ -9,7 +9,8 @@ struct effect_result {
     const char *topic;
     enum problem_id problem;   /* words the error */
     const struct error *error; /* NULL unless the test has failed */
-    const char *summary;       /* otherwise what works, or why it was not tested */
+    const char *untested;      /* otherwise why it can say nothing, or NULL */
+    const char *summary;       /* otherwise what works */
 };
 /* Runs the tests that apply to this machine, except those of cluster/pod_paths.h, which status
  * makes with the pod network's, and one that compares the times before and after a change. */

@@ -15,6 +15,8 @@ static void print_result(void *report, const struct effect_result *result)
 {
     if (result->error)
         report_error(report, result->error, result->problem);
+    else if (result->untested)
+        report_untested(result->topic, result->untested);
     else
         report_ok(result->topic, "%s", result->summary);
 }

@@ -25,6 +25,12 @@ void report_skipped(const char *topic, const char *detail)
     fflush(stdout);
 }
 
+void report_untested(const char *topic, const char *reason)
+{
+    printf(COLUMNS "%s\n", "untested", topic, reason);
+    fflush(stdout);
+}
+
 char *report_restart_command(const struct report *report, const char *component)
 {
     if (machine_uses_systemd(report->machine))

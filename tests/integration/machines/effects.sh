@@ -12,7 +12,7 @@ leftovers() { k -n kube-system get deployments,replicasets,pods,events -o name; 
 echo 'nodeRegistration: {kubeletExtraArgs: {container-log-max-size: 10m}}' >"$MACHINES/one/root/mistake.yaml"
 check_fails "a size that nobody means is refused on a new machine" 'as in 10Mi' on one skiff init --config /root/mistake.yaml
 must "init" on one skiff init
-comes_to "without a name server, status is clean" '^ok +outside names +not tested' on one skiff status
+comes_to "without a name server, status is clean" '^untested +outside names +.*resolver' on one skiff status
 status=$LAST_OUTPUT
 for topic in controllers scheduler pods logs ingress joining; do
     check "  and has tested the $topic" has_line "^ok +$topic +(a|it|the|ports) " "$status"
