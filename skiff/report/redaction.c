@@ -18,7 +18,7 @@ static const char *const patterns[] = {
     "(\\bbearer |\\bbasic )([a-z0-9._~+/=-]{16,})",
     "(passwo?r?d[\\\"]*[=:] ?[\\\"]*)([^ \",]+)",
     "(PRIVATE KEY-----)(.+)",
-    "(^)([a-z0-9+/]{64})$", /* a line of PEM */
+    "(^|: )([a-z0-9+/]{64})$", /* a line of PEM */
 };
 
 static void free_set(void *set)

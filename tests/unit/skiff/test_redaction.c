@@ -24,6 +24,7 @@ static const char *const lines[][2] = {
      "{\\\"Password\\\":\\\"[removed]\"} passwd=[removed]"},
     {"-----BEGIN PRIVATE KEY-----\\nMIGH", "-----BEGIN PRIVATE KEY-----[removed]"},
     {HEX_32 HEX_32, "[removed]"},
+    {"agent[7]: " HEX_32 HEX_32, "agent[7]: [removed]"},
     {"probe said s3cret-and-more, xs3crets3cretx", "probe said [removed], x[removed][removed]x"},
     {"in base64: czNjcmV0", "in base64: [removed]"},
     {"output=\"a \\\"quoted\\\" line\\nsecond line\"", "output=\"[removed]\\n[removed]\""},
