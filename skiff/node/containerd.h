@@ -3,6 +3,11 @@
 #pragma once
 #include "skiff/machine/machine.h"
 
+/* The first words of a ctr command for the kubelet's namespace. */
+#define CTR(socket) "ctr", "--address", (socket), "--namespace", "k8s.io"
+/* The kubelet's garbage collection keeps an image with this label. */
+#define PINNED_LABEL "io.cri-containerd.pinned=pinned"
+
 /* The caller frees the results of these three. */
 char *containerd_socket(const struct machine *machine);
 char *containerd_database(const struct machine *machine); /* the path of meta.db */

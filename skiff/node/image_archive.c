@@ -12,7 +12,6 @@
 #include "skiff/node/containerd.h"
 #include "skiff/node/runtime.h"
 
-#define CTR_IMAGES(socket) "ctr", "--address", (socket), "--namespace", "k8s.io", "images"
 #define FULL_NAME                                                                                  \
     "^[A-Za-z0-9][A-Za-z0-9.-]*(:[0-9]+)?(/[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*)+"                    \
     "(:[A-Za-z0-9_][A-Za-z0-9_.-]*)?(@sha256:[0-9a-f]+)?$"
@@ -62,7 +61,7 @@ static cJSON *run_import(const struct machine *machine, int archive, const char 
     cleanup_free char *socket = containerd_socket(machine);
     bool needs_local = runtime_version_of("ctr") >= 2000; /* as in images.c */
     const char *const *pipeline =
-        ARGV("sh", "-c", "\"$0\" -dc | \"$@\"", decompressor, CTR_IMAGES(socket), "import",
+        ARGV("sh", "-c", "\"$0\" -dc | \"$@\"", decompressor, CTR(socket), "images", "import",
              "--snapshotter", runtime_current_snapshotter(machine), "--index-name", index_name,
              needs_local ? "--local" : "-", needs_local ? "-" : NULL);
     cleanup_buf struct buf output = {0};
@@ -91,10 +90,9 @@ static bool add_full_name(const struct machine *machine, const char *image, cons
 {
     cleanup_free char *socket = containerd_socket(machine);
     if ((!same_text(full, image) &&
-         !process_run(ARGV(CTR_IMAGES(socket), "tag", "--force", image, full), -1, NULL, err)) ||
+         !process_run(ARGV(CTR(socket), "images", "tag", "--force", image, full), -1, NULL, err)) ||
         (strchr(full, '@') &&
-         !process_run(ARGV(CTR_IMAGES(socket), "label", full, "io.cri-containerd.pinned=pinned"),
-                      -1, NULL, err)))
+         !process_run(ARGV(CTR(socket), "images", "label", full, PINNED_LABEL), -1, NULL, err)))
         return false;
     if (!json_has_str(names, full))
         json_append_str(names, full);

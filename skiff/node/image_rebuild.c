@@ -15,9 +15,8 @@
 #include "skiff/node/containerd.h"
 #include "skiff/node/runtime.h"
 
-#define CTR(archive) "ctr", "--address", (archive)->socket, "--namespace", "k8s.io"
-#define OCI          "application/vnd.oci.image."
-#define PLAIN_LAYER  OCI "layer.v1.tar"
+#define OCI         "application/vnd.oci.image."
+#define PLAIN_LAYER OCI "layer.v1.tar"
 
 struct archive {
     const char *path, *part, *socket, *snapshotter;
@@ -88,7 +87,7 @@ static cJSON *append_blob(struct archive *archive, const char *type, struct erro
 static cJSON *copy_blob(struct archive *archive, const char *digest, const char *type,
                         struct error **err)
 {
-    return stage_output(archive, ARGV(CTR(archive), "content", "get", digest), err)
+    return stage_output(archive, ARGV(CTR(archive->socket), "content", "get", digest), err)
                ? append_blob(archive, type, err)
                : NULL;
 }
@@ -127,8 +126,8 @@ static cJSON *append_layer(struct archive *archive, const char *diff_id, const c
         return copy_blob(archive, blob, same_text(blob, diff_id) ? plain : PLAIN_LAYER "+gzip",
                          err);
     return stage_output(archive,
-                        ARGV(CTR(archive), "snapshots", "--snapshotter", archive->snapshotter,
-                             "diff", "--media-type", plain, snapshot),
+                        ARGV(CTR(archive->socket), "snapshots", "--snapshotter",
+                             archive->snapshotter, "diff", "--media-type", plain, snapshot),
                         err)
                ? append_blob(archive, plain, err)
                : NULL;
@@ -170,7 +169,8 @@ static bool append_layers(struct archive *archive, const cJSON *diff_ids, cJSON 
 /* Follows an index to the manifest that was pulled for this machine. */
 static cJSON *read_manifest(struct archive *archive, const char *digest, struct error **err)
 {
-    cleanup_json cJSON *document = read_json(ARGV(CTR(archive), "content", "get", digest), err);
+    cleanup_json cJSON *document =
+        read_json(ARGV(CTR(archive->socket), "content", "get", digest), err);
     if (!json_get(document, "manifests"))
         return json_dup(document);
     const cJSON *entry;
@@ -188,7 +188,7 @@ static cJSON *append_image(struct archive *archive, const char *digest, struct e
     cleanup_json cJSON *original = read_manifest(archive, digest, err);
     const char *id = json_str_or(original, "config.digest", "");
     cleanup_json cJSON *config =
-        original ? read_json(ARGV(CTR(archive), "content", "get", id), err) : NULL;
+        original ? read_json(ARGV(CTR(archive->socket), "content", "get", id), err) : NULL;
     cleanup_json cJSON *manifest = cJSON_CreateObject(), *new_ids = cJSON_CreateArray();
     const cJSON *diff_ids = json_path(config, "rootfs.diff_ids");
     if (!config ||
@@ -221,7 +221,8 @@ static cJSON *open_index(struct archive *archive, struct error **err)
 static bool append_images(struct archive *archive, const cJSON *images, struct error **err)
 {
     cleanup_json cJSON *index = open_index(archive, err);
-    if (!index || !process_run(ARGV(CTR(archive), "content", "list"), -1, &archive->content, err))
+    if (!index ||
+        !process_run(ARGV(CTR(archive->socket), "content", "list"), -1, &archive->content, err))
         return false;
     const cJSON *image;
     cJSON_ArrayForEach (image, images) {

@@ -11,7 +11,6 @@
 #include "skiff/node/layers.h"
 #include "skiff/node/runtime.h"
 
-#define CTR(socket) "ctr", "--address", (socket), "--namespace", "k8s.io"
 /* Has a file for each blob that has been read since the boot, so that repeated repairs are quick.
  */
 #define VERIFIED_DIR RUN_DIR "/verified-blobs"

@@ -83,13 +83,12 @@ static bool import_image(const struct machine *machine, const char *socket,
     if (!ctr_version)
         ctr_version = runtime_version_of("ctr");
     bool needs_local = ctr_version >= 2000;
-    return process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "import",
-                            "--snapshotter", runtime_current_snapshotter(machine),
-                            needs_local ? "--local" : "-", needs_local ? "-" : NULL),
+    return process_run(ARGV(CTR(socket), "images", "import", "--snapshotter",
+                            runtime_current_snapshotter(machine), needs_local ? "--local" : "-",
+                            needs_local ? "-" : NULL),
                        archive, NULL, err) &&
-           process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "label",
-                            image->name, label, "io.cri-containerd.pinned=pinned"),
-                       -1, NULL, err);
+           process_run(ARGV(CTR(socket), "images", "label", image->name, label, PINNED_LABEL), -1,
+                       NULL, err);
 }
 
 struct listing {
@@ -105,9 +104,7 @@ static bool list_images(void *argument, struct error **err)
         return false;
     }
     buf_clear(&listing->text);
-    return process_run(
-        ARGV("ctr", "--address", listing->socket, "--namespace", "k8s.io", "images", "list"), -1,
-        &listing->text, err);
+    return process_run(ARGV(CTR(listing->socket), "images", "list"), -1, &listing->text, err);
 }
 
 static bool is_wanted(const struct machine *machine, const struct image *image, enum image_set set)

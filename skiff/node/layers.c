@@ -19,7 +19,6 @@
 
 #define RECOVERY_REQUEST RUN_DIR "/recover-layers"
 #define REPAIR_LOCK      RUN_DIR "/repair-layers"
-#define CTR(socket)      "ctr", "--address", (socket), "--namespace", "k8s.io"
 /* The name of a temporary snapshot, and of a temporary lease. */
 #define TEMPORARY "skiff-repair"
 

@@ -16,7 +16,6 @@
 /* The names that begin with this one are among those that `skiff reset` deletes. */
 #define CONTENT "io.containerd.content.v1.content"
 #define PENDING "salvaged"
-#define PINNED  "io.cri-containerd.pinned=pinned"
 /* A map from digest to {mediaType, names, pinned}. The last has some of the names. */
 #define NAMES_FILE "skiff-image-names"
 
@@ -37,10 +36,8 @@ void salvage_record_images(const struct machine *machine)
     if (stat(database, &status) != 0 ||
         (status.st_mtim.tv_sec == handled.tv_sec && status.st_mtim.tv_nsec == handled.tv_nsec) ||
         !file_exists(socket) ||
-        !process_run_within(
-            LIST_TIMEOUT_MS,
-            ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "list"), -1,
-            &listing, NULL))
+        !process_run_within(LIST_TIMEOUT_MS, ARGV(CTR(socket), "images", "list"), -1, &listing,
+                            NULL))
         return;
     cleanup_json cJSON *images = cJSON_CreateObject();
     for (char *rest = listing.data, *line; (line = strsep(&rest, "\n"));) {
@@ -53,7 +50,7 @@ void salvage_record_images(const struct machine *machine)
         cJSON *image = json_ensure_object(images, digest);
         json_set_str(image, "mediaType", type);
         json_append_str(json_ensure_array(image, "names"), name);
-        if (strstr(line, PINNED))
+        if (strstr(line, PINNED_LABEL))
             json_append_str(json_ensure_array(image, "pinned"), name);
     }
     cleanup_free char *path = path_in_root(machine, CONTENT "/" NAMES_FILE);
@@ -145,9 +142,9 @@ static bool import_image(const struct machine *machine, const char *directory, c
     cleanup_free char *socket = containerd_socket(machine);
     const cJSON *name;
     cJSON_ArrayForEach (name, json_get(image, "pinned"))
-        ok = ok && process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images",
-                                    "label", name->valuestring, PINNED),
-                               -1, NULL, err);
+        ok =
+            ok && process_run(ARGV(CTR(socket), "images", "label", name->valuestring, PINNED_LABEL),
+                              -1, NULL, err);
     return ok;
 }
 
