@@ -1,0 +1,59 @@
+"""One control plane of the benchmark: its CPU time, and requests to it with curl over HTTP/2."""
+import collections, ctypes, itertools, json, pathlib, subprocess, time
+
+Request = collections.namedtuple("Request", "path accept gzip method body content_type", defaults=("application/json", False, "GET", None, "application/json"))
+
+
+def cpu_clock(pid):
+    clock = ctypes.c_int()
+    ctypes.CDLL(None).clock_getcpuclockid(int(pid), ctypes.byref(clock))
+    return clock.value
+
+
+class Server:
+    def __init__(self, description, work):
+        self.name, self.url, self.pki, *pids = description.split(",")
+        self.clocks = [cpu_clock(pid) for pid in pids]
+        self.work = pathlib.Path(work)
+        self.serial = itertools.count()
+
+    def cpu_ms(self):
+        return sum(time.clock_gettime(clock) for clock in self.clocks) * 1000
+
+    def curl_options(self, request, output, body_file=None):
+        options = [f'url="{self.url}{request.path}"', "http2", "silent", "globoff", "no-buffer", f"request={request.method}", f"output={output}",
+                   f"cacert={self.pki}/ca.crt", f"cert={self.pki}/admin.crt", f"key={self.pki}/admin.key", f'header="Accept: {request.accept}"',
+                   "user-agent=bench",  # curl would get indented JSON
+                   r'write-out="%{http_code} %{http_version}\n"']
+        if request.gzip:
+            options.append('header="Accept-Encoding: gzip"')
+        if request.body is not None:
+            body_file.write_bytes(request.body if isinstance(request.body, bytes) else json.dumps(request.body).encode())
+            options += [f'header="Content-Type: {request.content_type}"', f"data-binary=@{body_file}"]
+        return "\n".join(options) + "\n"
+
+    def send(self, requests, output="/dev/null"):
+        """One after another on one connection. Returns the CPU time, less the handshake and the first request if there are several."""
+        options = [self.curl_options(request, output, self.work / f"body-{i}") for i, request in enumerate(requests)]
+        (self.work / "requests").write_text("next\n".join(options))
+        began, counted = self.cpu_ms(), max(len(requests) - 1, 1)
+        with subprocess.Popen(["stdbuf", "-oL", "curl", "--config", self.work / "requests"], stdout=subprocess.PIPE, text=True) as curl:
+            answers = [curl.stdout.readline()]
+            if len(requests) > 1:
+                began = self.cpu_ms()
+            answers += curl.stdout.readlines()
+        used = self.cpu_ms() - began
+        if len(answers) != len(requests) or any(answer not in ("200 2\n", "201 2\n") for answer in answers):
+            raise SystemExit(f"{self.name}: {requests[0].method} {requests[0].path}: status and HTTP version {collections.Counter(answers)}")
+        return used / counted
+
+    def fetch(self, request):
+        self.send([request], self.work / "answer")
+        return (self.work / "answer").read_bytes()
+
+    def watch(self, request, number):
+        """Starts a client with its own connection. Returns the process and the file that it writes."""
+        options, output = self.work / f"watch-{number}", self.work / f"events-{number}"
+        output.write_bytes(b"")
+        options.write_text(self.curl_options(request, output))
+        return subprocess.Popen(["curl", "--config", options], stdout=subprocess.DEVNULL), output
