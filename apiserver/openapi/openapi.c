@@ -5,12 +5,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <zlib.h>
 #include "apiserver/aggregator/remote.h"
 #include "apiserver/openapi/document.h"
 #include "apiserver/openapi/gnostic.h"
 #include "apiserver/openapi/groups.h"
 #include "apiserver/openapi/serve.h"
+#include "apiserver/request/gzip_stream.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
@@ -65,24 +65,12 @@ static char *compressed(const struct httpd_request *http, const char *text, size
     const char *accepted = httpd_header(http, "Accept-Encoding");
     if (!accepted || !strstr(accepted, "gzip"))
         return NULL;
-    z_stream z = {0};
-    if (deflateInit2(&z, 1, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY) != Z_OK)
-        return NULL;
-    size_t bound = deflateBound(&z, (uLong)*len);
-    char *out = mem_alloc(bound);
-    z.next_in = (Bytef *)text;
-    z.avail_in = (uInt)*len;
-    z.next_out = (Bytef *)out;
-    z.avail_out = (uInt)bound;
-    int done = deflate(&z, Z_FINISH);
-    size_t n = bound - z.avail_out;
-    deflateEnd(&z);
-    if (done != Z_STREAM_END) {
-        free(out);
-        return NULL;
-    }
-    *len = n;
-    return mem_realloc(out, n + 1);
+    struct gzip_stream stream = {0};
+    struct buf out = {0};
+    gzip_stream_add(&stream, text, *len, true, &out);
+    gzip_stream_finish(&stream, &out);
+    *len = out.len;
+    return mem_realloc(out.data, out.len);
 }
 
 /* Takes text. hash: of the uncompressed document. immutable: the client named the hash, so it may keep the

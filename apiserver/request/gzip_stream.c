@@ -1,9 +1,13 @@
 /* One gzip member (RFC 1952) whose pieces are compressed independently. Each ends with an empty
- * stored block (RFC 1951 section 3.2.4), without which Go's decoder holds its output back. */
+ * stored block (RFC 1951 section 3.2.4), without which Go's decoder holds its output back.
+ * ISA-L compresses several times as fast as zlib at its lowest level, and about as well. */
 #include "apiserver/request/gzip_stream.h"
 #include <endian.h>
+#include <isa-l/crc.h>
+#include <isa-l/igzip_lib.h>
 #include <sys/param.h>
 #include <zlib.h>
+#include "common/base/mem.h"
 
 static void add_header(struct gzip_stream *stream, struct buf *out)
 {
@@ -21,22 +25,22 @@ static void add_stored_block(const char *bytes, uint16_t length, bool is_last, s
     buf_add(out, bytes, length);
 }
 
-/* False, with nothing appended, if the bytes do not shrink or zlib has no memory. */
+/* False, with nothing appended, if the bytes do not shrink. */
 static bool add_compressed(const char *bytes, size_t length, struct buf *out)
 {
-    enum { MEMORY_LEVEL = 7 };
-    buf_reserve(out, length);
-    z_stream z = {.next_in = (Bytef *)bytes,
-                  .avail_in = (uInt)length,
-                  .next_out = (Bytef *)out->data + out->len,
-                  .avail_out = (uInt)length};
-    if (deflateInit2(&z, Z_BEST_SPEED, Z_DEFLATED, -MAX_WBITS, MEMORY_LEVEL, Z_DEFAULT_STRATEGY) !=
-        Z_OK)
+    if (!length || length > UINT32_MAX)
         return false;
-    bool fits = deflate(&z, Z_SYNC_FLUSH) == Z_OK && z.avail_out > 0;
+    buf_reserve(out, length);
+    cleanup_free struct isal_zstream *z = mem_realloc(NULL, sizeof *z);
+    isal_deflate_stateless_init(z);
+    z->level = 1;
+    z->flush = FULL_FLUSH;
+    z->next_in = (uint8_t *)bytes;
+    z->next_out = (uint8_t *)out->data + out->len;
+    z->avail_in = z->avail_out = (uint32_t)length;
+    bool fits = isal_deflate_stateless(z) == COMP_OK && z->avail_out > 0;
     if (fits)
-        out->len += z.total_out;
-    deflateEnd(&z);
+        out->len += z->total_out;
     return fits;
 }
 
@@ -44,8 +48,8 @@ void gzip_stream_add(struct gzip_stream *stream, const char *bytes, size_t lengt
                      struct buf *out)
 {
     add_header(stream, out);
-    stream->checksum = (uint32_t)crc32_z(stream->checksum, (const Bytef *)bytes, length);
-    stream->length += (uint32_t)length;
+    stream->checksum = crc32_gzip_refl(stream->checksum, (const unsigned char *)bytes, length);
+    stream->length += length;
     if (compresses && add_compressed(bytes, length, out))
         return;
     for (size_t at = 0; at < length; at += UINT16_MAX)
@@ -53,10 +57,17 @@ void gzip_stream_add(struct gzip_stream *stream, const char *bytes, size_t lengt
     add_stored_block("", 0, false, out);
 }
 
+void gzip_stream_join(struct gzip_stream *stream, const struct gzip_stream *later)
+{
+    stream->checksum =
+        (uint32_t)crc32_combine64(stream->checksum, later->checksum, (z_off64_t)later->length);
+    stream->length += later->length;
+}
+
 void gzip_stream_finish(struct gzip_stream *stream, struct buf *out)
 {
     add_header(stream, out);
     add_stored_block("", 0, true, out);
-    const uint32_t trailer[] = {htole32(stream->checksum), htole32(stream->length)};
+    const uint32_t trailer[] = {htole32(stream->checksum), htole32((uint32_t)stream->length)};
     buf_add(out, trailer, sizeof trailer);
 }

@@ -1,11 +1,14 @@
-/* Blocks are compressed with LZ4, which an I/O thread unpacks about as fast as it copies. */
+/* Blocks are compressed with LZ4, which an I/O thread unpacks about as fast as it copies, or
+ * at once with gzip if they will be sent like that. */
 #include "apiserver/request/spool.h"
+#include <assert.h>
 #include <lz4.h>
 #include <string.h>
-#include <zlib.h>
+#include <sys/param.h>
 #include "common/base/mem.h"
 
-enum { BLOCK_BYTES = 256 << 10, GZIP_STEP = 64 << 10 };
+enum { BLOCK_BYTES = 256 << 10, GZIP_PIECE_BYTES = 2 * BLOCK_BYTES };
+static_assert((int)BLOCK_BYTES >= (int)GZIP_MIN, "a response with a block is long enough for gzip");
 
 struct spool_block {
     struct spool_block *next;
@@ -13,10 +16,16 @@ struct spool_block {
     char packed[];
 };
 
-void spool_compact(struct spool *spool)
+static void deflate_tail(struct spool *spool)
 {
-    if (spool->tail.len < BLOCK_BYTES || spool->tail.len > LZ4_MAX_INPUT_SIZE)
-        return;
+    spool->gzip.has_header = true; /* the head will have it */
+    for (size_t at = 0; at < spool->tail.len; at += GZIP_PIECE_BYTES)
+        gzip_stream_add(&spool->gzip, spool->tail.data + at,
+                        MIN(spool->tail.len - at, GZIP_PIECE_BYTES), true, &spool->deflated);
+}
+
+static void pack_tail(struct spool *spool)
+{
     int len = (int)spool->tail.len, room = LZ4_compressBound(len);
     struct spool_block *block = mem_realloc(NULL, sizeof *block + (size_t)room);
     *block = (struct spool_block){.len = len};
@@ -24,6 +33,13 @@ void spool_compact(struct spool *spool)
     block = mem_realloc(block, sizeof *block + (size_t)block->packed_len);
     *(spool->last ? &spool->last->next : &spool->first) = block;
     spool->last = block;
+}
+
+void spool_compact(struct spool *spool, const struct api_request *req)
+{
+    if (spool->tail.len < BLOCK_BYTES || spool->tail.len > LZ4_MAX_INPUT_SIZE)
+        return;
+    (req->gzip ? deflate_tail : pack_tail)(spool);
     spool->block_bytes += spool->tail.len;
     buf_clear(&spool->tail);
 }
@@ -81,38 +97,19 @@ static void sender_free(void *owner)
     free(owner);
 }
 
-static void deflate_part(z_stream *z, const struct buf *part, int flush, struct buf *out)
+/* Afterwards the head and the tail are all of the response. */
+static void finish_gzip(struct spool *spool)
 {
-    z->next_in = (Bytef *)part->data;
-    z->avail_in = (uInt)part->len;
-    do {
-        buf_reserve(out, GZIP_STEP);
-        z->next_out = (Bytef *)out->data + out->len;
-        z->avail_out = GZIP_STEP;
-        if (deflate(z, flush) == Z_STREAM_ERROR)
-            abort(); /* memory has been overwritten */
-        out->len += GZIP_STEP - z->avail_out;
-    } while (z->avail_out == 0);
-}
-
-/* Afterwards the tail is all of the response. False, with nothing changed, if zlib has no memory.
- */
-static bool gzip(struct spool *spool)
-{
-    enum { GZIP_HEADER = 16, MEMORY_LEVEL = 8 };
-    z_stream z = {0};
-    if (deflateInit2(&z, Z_BEST_SPEED, Z_DEFLATED, MAX_WBITS + GZIP_HEADER, MEMORY_LEVEL,
-                     Z_DEFAULT_STRATEGY) != Z_OK)
-        return false;
-    struct buf out = {0};
-    do
-        deflate_part(&z, &spool->head, Z_NO_FLUSH, &out);
-    while (advance(spool));
-    deflate_part(&z, &spool->head, Z_FINISH, &out);
-    deflateEnd(&z);
+    struct gzip_stream whole = {0};
+    struct spool done = {0};
+    deflate_tail(spool);
+    gzip_stream_add(&whole, buf_str(&spool->head), spool->head.len, false, &done.head);
+    gzip_stream_join(&whole, &spool->gzip);
+    gzip_stream_finish(&whole, &spool->deflated);
+    done.tail = spool->deflated;
     buf_free(&spool->head);
-    *spool = (struct spool){.tail = out};
-    return true;
+    buf_free(&spool->tail);
+    *spool = done;
 }
 
 static size_t length(const struct spool *spool)
@@ -122,7 +119,8 @@ static size_t length(const struct spool *spool)
 
 void spool_reply(struct spool *spool, struct api_request *req, const char *content_type)
 {
-    if (req->gzip && length(spool) >= GZIP_MIN && gzip(spool)) {
+    if (req->gzip && length(spool) >= GZIP_MIN) {
+        finish_gzip(spool);
         httpd_add_header(req->http, "Content-Encoding", "gzip");
         httpd_add_header(req->http, "Vary", "Accept-Encoding");
     }

@@ -282,7 +282,7 @@ static cJSON *parse_item(const struct resource *r, struct list *l, size_t i)
 static void end_item(const struct server_request *q, struct list *l)
 {
     if (reply_is_plain(&q->pub, 0))
-        spool_compact(&l->text);
+        spool_compact(&l->text, &q->pub);
 }
 
 static void print_objects(const struct server_request *q, struct list *l, struct buf *b)
@@ -445,7 +445,7 @@ static bool reply_protobuf(struct server_request *q, struct list *l)
     for (size_t i = 0; i < l->count; i++) {
         cleanup_json cJSON *object = parse_item(r, l, i);
         protobuf_list_add(&p, object); /* of PartialObjectMetadata: what it has, the metadata */
-        spool_compact(&l->text);
+        spool_compact(&l->text, &q->pub);
     }
     json_arena_leave();
     protobuf_list_close(&p, l->text.block_bytes, &l->text.head);
