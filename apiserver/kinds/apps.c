@@ -159,6 +159,8 @@ static struct resource resource_deployments = {
     .storage_prefix = "deployments",
     .columns = columns_deployment,
     .row = row_deployment,
+    .row_fields =
+        "status -status.conditions spec.replicas spec.selector" CONTAINER_FIELDS("spec.template"),
     .has_status = true,
     .generation = true,
     .prepare = workload_prepare,
@@ -220,6 +222,8 @@ static struct resource resource_replicasets = {
     .storage_prefix = "replicasets",
     .columns = columns_replicaset,
     .row = row_replicaset,
+    .row_fields =
+        "status -status.conditions spec.replicas spec.selector" CONTAINER_FIELDS("spec.template"),
     .field_selectors = NAMES("status.replicas"),
     .field_default = replicaset_field_default,
     .has_status = true,
@@ -272,6 +276,7 @@ static struct resource resource_controllerrevisions = {
     .storage_prefix = "controllerrevisions",
     .columns = columns_controllerrevision,
     .row = row_controllerrevision,
+    .row_fields = "metadata.ownerReferences revision",
     .escaped_like_go = true,
 };
 
@@ -381,6 +386,8 @@ static struct resource resource_daemonsets = {
     .storage_prefix = "daemonsets",
     .columns = columns_daemonset,
     .row = row_daemonset,
+    .row_fields =
+        "status spec.selector spec.template.spec.nodeSelector" CONTAINER_FIELDS("spec.template"),
     .generation = true,
     .has_status = true,
     .prepare = daemonset_prepare,
@@ -514,6 +521,8 @@ static struct resource resource_statefulsets = {
     .storage_prefix = "statefulsets",
     .columns = columns_statefulset,
     .row = row_statefulset,
+    .row_fields =
+        "status -status.conditions spec.replicas spec.selector" CONTAINER_FIELDS("spec.template"),
     .generation = true,
     .has_status = true,
     .prepare = workload_prepare,

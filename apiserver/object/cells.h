@@ -37,6 +37,9 @@ void cell_map(cJSON *cells, const cJSON *map);
 void cell_selector(cJSON *cells, const cJSON *selector);
 /* "app,side" and "img:1,img:2" of a pod template's containers. */
 void cell_containers(cJSON *cells, const cJSON *pod_spec);
+/* For row_fields: what cell_containers() reads of the pod template at a path. */
+#define CONTAINER_FIELDS(template)                                                                 \
+    " " template ".spec.containers.name " template ".spec.containers.image"
 const cJSON *template_spec(const cJSON *o);
 /* Sorted, without duplicates, joined by commas. */
 void join_sorted(struct buf *b, const char **list, size_t n);

@@ -91,6 +91,9 @@ struct resource {
     int columns_since; /* minor version before which it has the default columns, or 0 */
     /* Fills one row: adds exactly as many cells as there are columns. */
     void (*row)(const cJSON *object, cJSON *cells);
+    /* What `row` and `row_conditions` read beside the name and the two timestamps, as paths for
+     * json_fields_add(). Nothing else is parsed. NULL: everything but managedFields. */
+    const char *row_fields;
     /* The row's conditions as JSON text; NULL hook, or NULL from it: none. */
     const char *(*row_conditions)(const cJSON *object);
     /* Selectable fields beside metadata.name and metadata.namespace: dotted paths into the object,

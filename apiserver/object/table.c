@@ -1,6 +1,6 @@
-/* Writes meta.k8s.io Tables and PartialObjectMetadata straight into a buffer; only the cells of one
- * row exist as a JSON tree at a time. Built-in kinds fill them with their row hook, custom
- * resources from the JSONPaths of their additionalPrinterColumns. */
+/* Writes meta.k8s.io Tables and PartialObjectMetadata straight into a buffer. Metadata is copied
+ * as text, and only the fields that a row shows are parsed. Built-in kinds fill the cells with
+ * their row hook, custom resources from the JSONPaths of their additionalPrinterColumns. */
 #include "apiserver/object/cells.h"
 #include "apiserver/object/table.h"
 #include <string.h>
@@ -34,12 +34,37 @@ static void add_string(struct buf *b, const char *s)
     json_print_string(s, strlen(s), b);
 }
 
-static void open_with_columns(struct buf *b, const struct resource_column *columns,
-                              const char *meta_version, const char *resource_version,
-                              const char *continue_token, int64_t remaining)
+static bool has_custom_columns(const struct table *t)
 {
+    const struct resource *r = t->resource;
+    return !t->is_scale && schema_is_custom(r->type) && (!r->row || r->row == row_default);
+}
+
+static void choose_fields(struct table *t)
+{
+    const struct resource *r = t->resource;
+    json_fields_add(&t->fields,
+                    "metadata.name metadata.creationTimestamp metadata.deletionTimestamp");
+    if (has_custom_columns(t)) {
+        EACH (column, custom_of(r->type)->columns)
+            jsonpath_add_fields(&t->fields, json_str_or(column, "jsonPath", ""));
+    } else if (t->is_scale || (r->row && !r->row_fields)) {
+        json_fields_add(&t->fields, "* -metadata.managedFields");
+    } else if (r->row) {
+        json_fields_add(&t->fields, r->row_fields);
+    }
+}
+
+void table_open(struct table *t, const char *resource_version, const char *continue_token,
+                int64_t remaining, struct buf *b)
+{
+    const struct resource_column *columns = t->omits_columns       ? NULL
+                                            : t->is_scale          ? columns_scale
+                                            : t->resource->columns ? t->resource->columns
+                                                                   : columns_default;
+    choose_fields(t);
     buf_printf(b, "{\"kind\":\"Table\",\"apiVersion\":\"meta.k8s.io/%s\",\"metadata\":{",
-               meta_version);
+               t->meta_version);
     if (resource_version) {
         buf_adds(b, "\"resourceVersion\":");
         add_string(b, resource_version);
@@ -65,23 +90,14 @@ static void open_with_columns(struct buf *b, const struct resource_column *colum
     buf_adds(b, "],\"rows\":[");
 }
 
-void table_open(struct buf *b, const struct resource *r, const char *meta_version,
-                const char *resource_version, const char *continue_token, int64_t remaining,
-                bool with_columns)
+void table_partial_metadata(const char *meta_version, struct json_slice object, struct buf *b)
 {
-    const struct resource_column *columns = r->columns ? r->columns : columns_default;
-    open_with_columns(b, with_columns ? columns : NULL, meta_version, resource_version,
-                      continue_token, remaining);
-}
-
-void table_partial_metadata(struct buf *b, const char *meta_version, const cJSON *object)
-{
-    buf_printf(
-        b, "{\"kind\":\"PartialObjectMetadata\",\"apiVersion\":\"meta.k8s.io/%s\",\"metadata\":",
-        meta_version);
-    const cJSON *metadata = json_get(object, "metadata");
-    if (metadata)
-        json_print(metadata, b);
+    buf_adds(b, "{\"kind\":\"PartialObjectMetadata\",\"apiVersion\":\"meta.k8s.io/");
+    buf_adds(b, meta_version);
+    buf_adds(b, "\",\"metadata\":");
+    struct json_slice metadata = json_slice_member(object, "metadata");
+    if (metadata.at)
+        buf_add(b, metadata.at, json_slice_length(metadata));
     else
         buf_adds(b, "{}");
     buf_addc(b, '}');
@@ -137,59 +153,47 @@ static void custom_row(const struct schema_type *t, const cJSON *object, cJSON *
         cell_created(cells, object);
 }
 
-static void add_row(struct buf *b, const struct resource *r, void (*row)(const cJSON *, cJSON *),
-                    const char *meta_version, const cJSON *object, const char *text, size_t len,
-                    enum table_include include)
+void table_row(struct table *t, struct json_slice object, struct buf *b)
 {
+    const struct resource *r = t->resource;
+    cleanup_json cJSON *fields =
+        json_parse_fields(object.at, json_slice_length(object), &t->fields, NULL);
     cleanup_json cJSON *cells = cJSON_CreateArray();
-    if (schema_is_custom(r->type) && row == row_default)
-        custom_row(r->type, object, cells);
+    if (has_custom_columns(t))
+        custom_row(r->type, fields, cells);
     else
-        row(object, cells);
-    buf_adds(b, "{\"cells\":");
+        (t->is_scale ? row_scale : r->row ? r->row : row_default)(fields, cells);
+    buf_adds(b, t->has_rows ? ",{\"cells\":" : "{\"cells\":");
+    t->has_rows = true;
     json_print(cells, b);
-    const char *conditions = r->row_conditions ? r->row_conditions(object) : NULL;
+    const char *conditions = r->row_conditions ? r->row_conditions(fields) : NULL;
     if (conditions)
         buf_printf(b, ",\"conditions\":%s", conditions);
     buf_adds(b, ",\"object\":");
-    if (include == TABLE_INCLUDE_NONE)
+    if (t->include == TABLE_INCLUDE_NONE)
         buf_adds(b, "null");
-    else if (include == TABLE_INCLUDE_METADATA)
-        table_partial_metadata(b, meta_version, object);
-    else if (text)
-        buf_add(b, text, len);
+    else if (t->include == TABLE_INCLUDE_METADATA)
+        table_partial_metadata(t->meta_version, object, b);
     else
-        json_print(object, b);
+        buf_add(b, object.at, json_slice_length(object));
     buf_addc(b, '}');
 }
 
-void table_row(struct buf *b, const struct resource *r, const char *meta_version,
-               const cJSON *object, const char *text, size_t len, enum table_include include,
-               bool first)
+void table_close(struct table *t, struct buf *b)
 {
-    if (!first)
-        buf_addc(b, ',');
-    add_row(b, r, r->row ? r->row : row_default, meta_version, object, text, len, include);
-}
-
-void table_close(struct buf *b)
-{
+    json_fields_clear(&t->fields);
     buf_adds(b, "]}\n");
 }
 
-void table_one(struct buf *b, const struct resource *r, const char *meta_version,
-               const cJSON *object, enum table_include include)
+void table_one(struct table t, struct json_slice object, struct buf *b)
 {
-    bool scale = !strcmp(json_str_or(object, "kind", ""), "Scale") && strcmp(r->kind, "Scale") != 0;
-    const char *version = json_str(object, "metadata.resourceVersion");
-    if (scale)
-        open_with_columns(b, columns_scale, meta_version, version, NULL, -1);
-    else
-        table_open(b, r, meta_version, version, NULL, -1, true);
-    add_row(b, r,
-            scale    ? row_scale
-            : r->row ? r->row
-                     : row_default,
-            meta_version, object, NULL, 0, include);
-    table_close(b);
+    struct json_slice kind = json_slice_member(object, "kind"),
+                      metadata = json_slice_member(object, "metadata"),
+                      version = json_slice_member(metadata, "resourceVersion");
+    t.is_scale = json_slice_is(&kind, "\"Scale\"") && strcmp(t.resource->kind, "Scale") != 0;
+    cleanup_json cJSON *text =
+        version.at ? json_parse(version.at, json_slice_length(version), NULL) : NULL;
+    table_open(&t, cJSON_GetStringValue(text), NULL, -1, b);
+    table_row(&t, object, b);
+    table_close(&t, b);
 }

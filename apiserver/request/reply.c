@@ -91,11 +91,11 @@ void api_annotate(struct api_request *req, const char *key, const char *value)
 /* JSON in the media type that the client asked for; false when it cannot be shown in that one. */
 static bool translate(const struct api_accept *a, const char *text, size_t len, struct buf *out)
 {
+    if (a->protobuf)
+        return protobuf_encode_text(json_slice_of(text, len), out);
     cleanup_json cJSON *object = json_parse(text, len, NULL);
     if (!object)
         return false;
-    if (a->protobuf)
-        return protobuf_encode(object, out);
     yaml_print(object, out);
     return true;
 }
@@ -158,45 +158,65 @@ static void reply_buf(struct api_request *req, int status, struct buf *b)
     reply_text(req, status, buf_take(b), len);
 }
 
-static void print_metadata_list(struct buf *b, const char *version, const cJSON *items)
+static struct table table_of(const struct api_request *req)
 {
+    struct table t = {.resource = req->resource, .meta_version = req->accept.meta_version};
+    if (!table_parse_include(httpd_query(req->http, "includeObject"), &t.include))
+        t.include = TABLE_INCLUDE_METADATA;
+    return t;
+}
+
+/* A list of what is not stored, as a Table or as metadata. */
+static void print_items(const struct api_request *req, struct json_slice items, struct buf *b)
+{
+    const char *version = req->accept.meta_version;
+    struct json_slice item;
+    if (req->accept.form == FORM_TABLE) {
+        struct table t = table_of(req);
+        table_open(&t, NULL, NULL, -1, b);
+        while (json_next_item(&items, &item))
+            table_row(&t, item, b);
+        table_close(&t, b);
+        return;
+    }
     buf_printf(b,
                "{\"kind\":\"PartialObjectMetadataList\",\"apiVersion\":\"meta.k8s.io/%s\","
                "\"metadata\":{},\"items\":[",
                version);
-    for (const cJSON *item = items->child; item; item = item->next) {
-        table_partial_metadata(b, version, item);
-        buf_adds(b, item->next ? "," : "");
+    for (const char *comma = ""; json_next_item(&items, &item); comma = ",") {
+        buf_adds(b, comma);
+        table_partial_metadata(version, item, b);
     }
     buf_adds(b, "]}");
 }
 
+static void print_in_form(const struct api_request *req, struct json_slice object, struct buf *b)
+{
+    if (req->accept.form == FORM_TABLE)
+        table_one(table_of(req), object, b);
+    else if (req->accept.form == FORM_PARTIAL_METADATA)
+        table_partial_metadata(req->accept.meta_version, object, b);
+    else
+        buf_add(b, object.at, json_slice_length(object));
+}
+
 void api_reply_json(struct api_request *req, int status, const cJSON *object)
 {
-    struct buf b = {0};
-    bool plain = !strcmp(json_str_or(object, "kind", ""), "Status") || !req->resource;
-    if (!plain && req->accept.form == FORM_TABLE) {
-        enum table_include include;
-        if (!table_parse_include(httpd_query(req->http, "includeObject"), &include))
-            include = TABLE_INCLUDE_METADATA;
-        const cJSON *items = json_get(object, "items"), *e;
-        if (cJSON_IsArray(items) && !json_path(object, "metadata.name")) { /* a list of what is not stored */
-            const char *version = req->accept.meta_version;
-            table_open(&b, req->resource, version, NULL, NULL, -1, true);
-            cJSON_ArrayForEach(e, items)
-                table_row(&b, req->resource, version, e, NULL, 0, include, e == items->child);
-            table_close(&b);
-        } else {
-            table_one(&b, req->resource, req->accept.meta_version, object, include);
-        }
-    } else if (!plain && req->accept.form == FORM_PARTIAL_METADATA) {
-        if (req->resource->read && json_get(object, "items"))
-            print_metadata_list(&b, req->accept.meta_version, json_get(object, "items"));
-        else
-            table_partial_metadata(&b, req->accept.meta_version, object);
-    } else {
-        json_print(object, &b);
+    cleanup_buf struct buf text = {0}, b = {0};
+    json_print(object, &text);
+    if (req->accept.form == FORM_OBJECT || !req->resource ||
+        !strcmp(json_str_or(object, "kind", ""), "Status")) {
+        reply_buf(req, status, &text);
+        return;
     }
+    struct json_slice whole = json_slice_of(text.data, text.len);
+    bool is_list = req->accept.form == FORM_TABLE
+                       ? cJSON_IsArray(json_get(object, "items")) && !json_path(object, "metadata.name")
+                       : req->resource->read && json_get(object, "items");
+    if (is_list)
+        print_items(req, json_slice_member(whole, "items"), &b);
+    else
+        print_in_form(req, whole, &b);
     reply_buf(req, status, &b);
 }
 
@@ -208,14 +228,13 @@ static void release_stored(void *s)
 void api_reply_stored(struct api_request *req, int status, struct stored *s)
 {
     const struct resource *r = req->resource;
-    bool converts = stored_needs_conversion(r, s);
-    if (req->accept.form == FORM_OBJECT && !converts) {
+    if (req->accept.form == FORM_OBJECT && !stored_needs_conversion(r, s)) {
         reply_bytes(req, status, s->json, s->len, release_stored, stored_ref(s));
         return;
     }
-    cleanup_json cJSON *object =
-        converts ? stored_view(r, s, NULL) : json_parse(s->json, s->len, NULL);
-    api_reply_json(req, status, object);
+    cleanup_buf struct buf scratch = {0}, b = {0};
+    print_in_form(req, stored_shown_text(r, s, &scratch), &b);
+    reply_buf(req, status, &b);
 }
 
 /* Clients come again by themselves after that time; without the header they tell their users. */

@@ -9,6 +9,7 @@
 #include "apiserver/schema/schema.h"
 #include "common/base/buf.h"
 #include "common/base/error.h"
+#include "common/json/json_skim.h"
 
 #define PROTOBUF_MEDIA_TYPE "application/vnd.kubernetes.protobuf"
 
@@ -24,20 +25,26 @@ cJSON *protobuf_decode_with(const void *body, size_t len, protobuf_type_finder *
 
 /* Appends the object in its envelope. False, nothing appended, when its apiVersion and kind are not
  * in the table. */
+bool protobuf_encode_text(struct json_slice object, struct buf *out);
 bool protobuf_encode(const cJSON *object, struct buf *out);
 /* Appends one frame of a watch (";stream=watch"): four bytes of length, then a WatchEvent without
  * envelope whose object has one. */
-bool protobuf_encode_watch_event(const char *type, const cJSON *object, struct buf *out);
+bool protobuf_encode_watch_event(const char *type, struct json_slice object, struct buf *out);
+
+struct protobuf_kind {
+    const struct schema_type *type;
+    char api_version[128], name[128];
+};
 
 /* A list, item by item. */
 struct protobuf_list {
     struct buf *out;
     const struct schema_field *items;
-    const char *api_version, *kind; /* in the list that was given */
+    struct protobuf_kind kind;
 };
 /* list: apiVersion ("v1"), kind ("PodList"), metadata. It is appended to the empty out, also what
  * is added later. False, nothing appended, when it is not in the table. */
-bool protobuf_list_open(struct protobuf_list *l, const cJSON *list, struct buf *out);
-void protobuf_list_add(const struct protobuf_list *l, const cJSON *item);
+bool protobuf_list_open(struct protobuf_list *l, struct json_slice list, struct buf *out);
+void protobuf_list_add(const struct protobuf_list *l, struct json_slice item);
 /* Writes to `head` what must be sent before `out`. `taken`: bytes that the caller has taken out. */
 void protobuf_list_close(const struct protobuf_list *l, size_t taken, struct buf *head);

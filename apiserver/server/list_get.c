@@ -268,14 +268,10 @@ static const char *item_rest(struct list *l, size_t i, size_t *len)
     return item_text(l, i) + start;
 }
 
-static cJSON *parse_item(const struct resource *r, struct list *l, size_t i)
+static struct json_slice shown_item(const struct server_request *q, struct list *l, size_t i)
 {
-    cJSON *object = json_parse(item_text(l, i), l->items[i]->len, NULL);
-    if (!object || !stored_needs_conversion(r, l->items[i]))
-        return object;
-    cJSON *converted = resource_from_stored(r, object, NULL);
-    cJSON_Delete(object);
-    return converted;
+    l->shown = NULL;
+    return stored_shown_text(q->pub.resource, l->items[i], &l->unpacked);
 }
 
 /* A response that is translated or audited afterwards must stay in one piece. */
@@ -302,7 +298,7 @@ static void print_objects(const struct server_request *q, struct list *l, struct
             buf_addc(b, '{');
             buf_add(b, rest, len);
         } else {
-            cleanup_json cJSON *object = parse_item(r, l, i);
+            cleanup_json cJSON *object = stored_view(r, l->items[i], NULL);
             if (l->type.len) {
                 json_remove(object, "kind");
                 json_remove(object, "apiVersion");
@@ -401,8 +397,7 @@ static void print_partial(const struct server_request *q, struct list *l, struct
     for (size_t i = 0; i < l->count; i++) {
         if (i)
             buf_addc(b, ',');
-        cleanup_json cJSON *object = parse_item(q->pub.resource, l, i);
-        table_partial_metadata(b, q->pub.accept.meta_version, object);
+        table_partial_metadata(q->pub.accept.meta_version, shown_item(q, l, i), b);
         end_item(q, l);
     }
     buf_adds(b, "]}");
@@ -410,19 +405,17 @@ static void print_partial(const struct server_request *q, struct list *l, struct
 
 static void print_table(const struct server_request *q, struct list *l, struct buf *b)
 {
-    const struct resource *r = q->pub.resource;
+    struct table t = {.resource = q->pub.resource,
+                      .meta_version = q->pub.accept.meta_version,
+                      .include = l->include};
     char revision[24];
     snprintf(revision, sizeof revision, "%" PRIu64, l->revision);
-    table_open(b, r, q->pub.accept.meta_version, revision, l->token, l->token ? l->remaining : -1,
-               true);
+    table_open(&t, revision, l->token, l->token ? l->remaining : -1, b);
     for (size_t i = 0; i < l->count; i++) {
-        cleanup_json cJSON *object = parse_item(r, l, i);
-        table_row(b, r, q->pub.accept.meta_version, object,
-                  stored_needs_conversion(r, l->items[i]) ? NULL : item_text(l, i),
-                  l->items[i]->len, l->include, i == 0);
+        table_row(&t, shown_item(q, l, i), b);
         end_item(q, l);
     }
-    table_close(b);
+    table_close(&t, b);
 }
 
 /* Item by item: a long list as one document in memory would be many times its size. */
@@ -437,17 +430,13 @@ static bool reply_protobuf(struct server_request *q, struct list *l)
         print_head(r, l, &head);
     }
     buf_adds(&head, "]}");
-    cleanup_json cJSON *list = json_parse(head.data, head.len, NULL);
     struct protobuf_list p;
-    if (!protobuf_list_open(&p, list, &l->text.tail))
+    if (!protobuf_list_open(&p, json_slice_of(head.data, head.len), &l->text.tail))
         return false;
-    json_arena_enter();
     for (size_t i = 0; i < l->count; i++) {
-        cleanup_json cJSON *object = parse_item(r, l, i);
-        protobuf_list_add(&p, object); /* of PartialObjectMetadata: what it has, the metadata */
+        protobuf_list_add(&p, shown_item(q, l, i)); /* of PartialObjectMetadata: what it has, the metadata */
         spool_compact(&l->text, &q->pub);
     }
-    json_arena_leave();
     protobuf_list_close(&p, l->text.block_bytes, &l->text.head);
     spool_reply(&l->text, &q->pub, PROTOBUF_MEDIA_TYPE);
     return true;
@@ -485,13 +474,14 @@ static void reply_list(struct server_request *q)
         reply_error_done(q, err);
         return;
     }
-    if (q->pub.accept.protobuf && !audit_wants_response(q->audit) && reply_protobuf(q, l)) {
-        request_done(q);
-        return;
-    }
     if (reply_long_list(q))
         return;
     json_arena_enter();
+    if (q->pub.accept.protobuf && !audit_wants_response(q->audit) && reply_protobuf(q, l)) {
+        json_arena_leave();
+        request_done(q);
+        return;
+    }
     switch (q->pub.accept.form) {
     case FORM_OBJECT:
         print_objects(q, l, b);

@@ -6,7 +6,6 @@
 #include "apiserver/crd/conversion.h"
 #include "apiserver/server/faulty_watch.h"
 #include "apiserver/server/watch_internal.h"
-#include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
@@ -40,7 +39,7 @@ static bool send_one(struct watch *w, const struct cache_event *e, const struct 
     enum event_type as = is ? (was ? EVENT_MODIFIED : EVENT_ADDED) : EVENT_DELETED;
     if (w->faults)
         faulty_watch_note_event(w, e, as);
-    watch_write(w, event_type_text[as], json_parse(now->json, now->len, NULL));
+    watch_write(w, as, now);
     return true;
 }
 
@@ -98,7 +97,7 @@ static void stream_pending_events(struct watch *w)
 
 static bool send_present(struct watch *w, struct tree_root *root, struct error **err)
 {
-    cleanup_buf struct buf prefix = {0};
+    cleanup_buf struct buf prefix = {0}, events = {0};
     cache_prefix(w->cache, w->filter.ns, &prefix);
     struct tree_cursor cursor;
     tree_seek(&cursor, root, buf_str(&prefix), false);
@@ -114,9 +113,10 @@ static bool send_present(struct watch *w, struct tree_root *root, struct error *
             if (ok && !w->over && !watch_wait_for_client(w))
                 w->over = true;
             if (ok && !w->over && filter_matches(&w->filter, batch[i]))
-                watch_write(w, "ADDED", json_parse(batch[i]->json, batch[i]->len, NULL));
+                watch_send_initial(w, batch[i], &events);
             stored_unref(batch[i]);
         }
+        watch_flush(w, &events);
     }
     return ok;
 }

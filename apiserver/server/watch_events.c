@@ -1,80 +1,95 @@
-/* What a watch writes: events in the form that its client wants. Watchers of the stored form
- * share each event's bytes. Tables, metadata, other versions and gzip streams are written for each
- * watcher separately. */
+/* What a watch writes: events in the form that its client wants. An event is encoded once for all
+ * watchers of the same version, form and media type. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/server/faulty_watch.h"
 #include "apiserver/server/watch_internal.h"
-#include "apiserver/storage/packed.h"
 #include "apiserver/storage/shown.h"
-#include "common/json/json.h"
 #include "common/base/mem.h"
 
-static void write_text(struct watch *w, struct buf *b)
+enum { BATCH_BYTES = 128 << 10 };
+
+void watch_flush(struct watch *w, struct buf *events)
 {
+    if (!events->len)
+        return;
     if (w->gzip)
-        watch_gzip_write(w, b->data, b->len);
-    else if (!(w->faults ? faulty_watch_write(w, b)
-                         : httpd_stream_write(w->stream, b->data, b->len)))
+        watch_gzip_write(w, events->data, events->len);
+    else if (!(w->faults ? faulty_watch_write(w, events)
+                         : httpd_stream_write(w->stream, events->data, events->len)))
         w->over = true;
+    buf_clear(events);
 }
 
-static cJSON *parse_line(const struct encoded *line)
+/* Appends an event in the media type of this watch. */
+static void add_event(const struct watch *w, const char *type, struct json_slice object,
+                      struct buf *out)
 {
-    cleanup_json cJSON *event = json_parse(line->bytes, line->len, NULL);
-    return event ? cJSON_DetachItemFromObjectCaseSensitive(event, "object") : NULL;
-}
-
-/* An event written as JSON, in the media type of this watch. */
-static void write_line(struct watch *w, const char *type, const struct buf *object)
-{
-    cleanup_buf struct buf b = {0};
     if (w->accept.protobuf) {
-        cleanup_json cJSON *parsed = json_parse(object->data, object->len, NULL);
-        protobuf_encode_watch_event(type, parsed, &b);
-    } else {
-        buf_printf(&b, "{\"type\":\"%s\",\"object\":", type);
-        size_t len = object->len; /* one line an event */
-        buf_add(&b, object->data, len && object->data[len - 1] == '\n' ? len - 1 : len);
-        buf_adds(&b, "}\n");
+        protobuf_encode_watch_event(type, object, out);
+        return;
     }
-    write_text(w, &b);
+    object.end -= object.end > object.at && object.end[-1] == '\n'; /* an event is one line */
+    buf_printf(out, "{\"type\":\"%s\",\"object\":", type);
+    buf_add(out, object.at, json_slice_length(object));
+    buf_adds(out, "}\n");
 }
 
-/* An event in any form but the stored one. object: the stored form, parsed; taken. */
-void watch_write(struct watch *w, const char *type, cJSON *object)
+/* The same, after turning the object into the form of this watch. */
+static void add_event_in_form(struct watch *w, const char *type, struct json_slice object,
+                              struct buf *out)
 {
-    if (resource_converts(w->resource) && !w->resource->conversion && object) {
-        cJSON *converted = resource_from_stored(w->resource, object, NULL);
-        cJSON_Delete(object);
-        object = converted;
-    }
-    cleanup_buf struct buf b = {0};
-    switch (w->accept.form) {
-    case FORM_OBJECT:
-        json_print(object, &b);
-        break;
-    case FORM_PARTIAL_METADATA:
-        table_partial_metadata(&b, w->accept.meta_version, object);
-        break;
-    case FORM_TABLE:
-        table_open(&b, w->resource, w->accept.meta_version,
-                   json_str_or(object, "metadata.resourceVersion", ""), NULL, -1,
-                   !w->table_started);
+    cleanup_buf struct buf form = {0};
+    if (w->accept.form == FORM_PARTIAL_METADATA) {
+        table_partial_metadata(w->accept.meta_version, object, &form);
+    } else if (w->accept.form == FORM_TABLE) {
+        const struct table table = {.resource = w->resource,
+                                    .meta_version = w->accept.meta_version,
+                                    .include = w->include,
+                                    .omits_columns = w->table_started};
+        table_one(table, object, &form);
         w->table_started = true;
-        table_row(&b, w->resource, w->accept.meta_version, object, NULL, 0, w->include, true);
-        table_close(&b);
-        break;
     }
-    cJSON_Delete(object);
-    write_line(w, type, &b);
+    add_event(w, type, form.len ? json_slice_of(form.data, form.len) : object, out);
 }
 
-static bool watch_shares_bytes(const struct watch *w, const struct stored *s)
+static void add_stored(struct watch *w, enum event_type type, const struct stored *s,
+                       struct buf *out)
 {
-    return !w->faults && w->accept.form == FORM_OBJECT && !stored_needs_conversion(w->resource, s);
+    cleanup_buf struct buf scratch = {0};
+    add_event_in_form(w, event_type_text[type], stored_shown_text(w->resource, s, &scratch), out);
+}
+
+void watch_write(struct watch *w, enum event_type type, const struct stored *s)
+{
+    cleanup_buf struct buf event = {0};
+    add_stored(w, type, s, &event);
+    watch_flush(w, &event);
+}
+
+/* Everything that add_stored() reads of a watch. */
+static struct encoding_key encoding_key(const struct watch *w, enum event_type type)
+{
+    bool is_beta = strcmp(w->accept.meta_version, "v1") != 0;
+    return (struct encoding_key){w->resource, type | w->accept.form << 2 | w->include << 4 |
+                                                  w->accept.protobuf << 6 | is_beta << 7 |
+                                                  w->table_started << 8};
+}
+
+static struct encoded *encode_once(struct watch *w, struct cache_event *e, enum event_type as)
+{
+    const struct encoding_key key = encoding_key(w, as);
+    struct encoded *known = cache_event_find_encoding(e, key);
+    if (known) {
+        w->table_started = w->accept.form == FORM_TABLE;
+        return known;
+    }
+    cleanup_stored struct stored *object = cache_event_object(e, as);
+    cleanup_buf struct buf event = {0};
+    add_stored(w, as, object, &event);
+    return cache_event_add_encoding(e, key, &event);
 }
 
 /* Under the watchers' lock. */
@@ -85,13 +100,13 @@ void watch_send(struct watch *w, struct cache_event *e)
     if (!was && !is)
         return;
     enum event_type as = is ? (was ? EVENT_MODIFIED : EVENT_ADDED) : EVENT_DELETED;
-    if (w->faults)
+    if (w->faults) {
         faulty_watch_note_event(w, e, as);
-    if (!watch_shares_bytes(w, is ? e->object : e->old)) {
-        watch_write(w, event_type_text[as], parse_line(cache_event_line(e, as)));
+        cleanup_stored struct stored *object = cache_event_object(e, as);
+        watch_write(w, as, object);
         return;
     }
-    struct encoded *line = w->accept.protobuf ? cache_event_frame(e, as) : cache_event_line(e, as);
+    struct encoded *line = encode_once(w, e, as);
     if (w->gzip)
         watch_gzip_write(w, line->bytes, line->len);
     else if (!httpd_stream_write_shared(w->stream, line->bytes, line->len, encoded_unref,
@@ -101,36 +116,25 @@ void watch_send(struct watch *w, struct cache_event *e)
 
 void watch_write_error(struct watch *w, const struct error *err)
 {
-    cleanup_buf struct buf b = {0};
-    status_print(err, &b);
-    write_line(w, "ERROR", &b);
+    cleanup_buf struct buf status = {0}, event = {0};
+    status_print(err, &status);
+    add_event(w, "ERROR", json_slice_of(status.data, status.len), &event);
+    watch_flush(w, &event);
 }
 
 void watch_write_bookmark(struct watch *w, uint64_t revision, bool initial_end)
 {
     const struct resource *r = w->resource;
-    cleanup_buf struct buf b = {0};
+    cleanup_buf struct buf b = {0}, event = {0};
     const char *annotation =
         initial_end ? ",\"annotations\":{\"k8s.io/initial-events-end\":\"true\"}" : "";
-    bool partial = w->accept.form == FORM_PARTIAL_METADATA;
     buf_printf(&b,
-               "{\"kind\":\"%s\",\"apiVersion\":\"%s%s%s\","
-               "\"metadata\":{"
+               "{\"kind\":\"%s\",\"apiVersion\":\"%s%s%s\",\"metadata\":{"
                "\"resourceVersion\":\"%" PRIu64 "\",\"creationTimestamp\":null%s}}",
-               partial ? "PartialObjectMetadata" : r->kind, partial ? "meta.k8s.io" : r->group,
-               partial || *r->group ? "/" : "", partial ? w->accept.meta_version : r->version,
-               revision, annotation);
-    if (w->accept.form == FORM_TABLE) { /* one row: that empty object, which has the annotation */
-        char text[24];
-        snprintf(text, sizeof text, "%" PRIu64, revision);
-        cleanup_json cJSON *object = json_parse(b.data, b.len, NULL);
-        buf_clear(&b);
-        table_open(&b, r, w->accept.meta_version, text, NULL, -1, !w->table_started);
-        w->table_started = true;
-        table_row(&b, r, w->accept.meta_version, object, NULL, 0, w->include, true);
-        table_close(&b);
-    }
-    write_line(w, "BOOKMARK", &b);
+               r->kind, r->group, *r->group ? "/" : "", r->version, revision, annotation);
+    /* A Table gets one row: that empty object, which has the annotation. */
+    add_event_in_form(w, "BOOKMARK", json_slice_of(b.data, b.len), &event);
+    watch_flush(w, &event);
 }
 
 static void release_stored(void *s)
@@ -138,17 +142,16 @@ static void release_stored(void *s)
     stored_unref(s);
 }
 
-void watch_send_initial(struct watch *w, struct stored *cached)
+void watch_send_initial(struct watch *w, struct stored *s, struct buf *batch)
 {
-    cleanup_stored struct stored *s = stored_unpack(cached);
-    if (!watch_shares_bytes(w, s) || w->accept.protobuf) {
-        watch_write(w, "ADDED", json_parse(s->json, s->len, NULL));
+    if (!s->json || w->faults || w->gzip || w->accept.form != FORM_OBJECT || w->accept.protobuf ||
+        stored_needs_conversion(w->resource, s)) {
+        add_stored(w, EVENT_ADDED, s, batch);
+        if (w->faults || batch->len >= BATCH_BYTES)
+            watch_flush(w, batch);
         return;
     }
-    if (w->gzip) {
-        write_line(w, "ADDED", &(struct buf){.data = (char *)s->json, .len = s->len});
-        return;
-    }
+    watch_flush(w, batch);
     static const char head[] = "{\"type\":\"ADDED\",\"object\":", tail[] = "}\n";
     if (!httpd_stream_write(w->stream, head, sizeof head - 1) ||
         !httpd_stream_write_shared(w->stream, s->json, s->len, release_stored, stored_ref(s)) ||

@@ -6,11 +6,10 @@
 #include "common/base/mem.h"
 #include "common/program/features.h"
 
-enum { BATCH_BYTES = 64 << 10, COMPRESS_FROM_BYTES = 1024 };
+enum { COMPRESS_FROM_BYTES = 1024 };
 
 struct watch_gzip {
     struct gzip_stream stream;
-    struct buf batch;
     bool is_live; /* the initial events have been sent */
 };
 
@@ -26,47 +25,25 @@ void watch_gzip_start(struct watch *w, const struct server_request *q)
     w->gzip = mem_alloc(sizeof *w->gzip);
 }
 
-static void send_piece(struct watch *w, const char *bytes, size_t length, bool compresses)
+void watch_gzip_write(struct watch *w, const char *bytes, size_t length)
 {
     cleanup_buf struct buf out = {0};
+    bool compresses = !w->gzip->is_live && length >= COMPRESS_FROM_BYTES;
     gzip_stream_add(&w->gzip->stream, bytes, length, compresses, &out);
     if (!httpd_stream_write(w->stream, out.data, out.len))
         w->over = true;
 }
 
-static void send_batch(struct watch *w)
-{
-    struct buf *batch = &w->gzip->batch;
-    if (batch->len)
-        send_piece(w, batch->data, batch->len, batch->len >= COMPRESS_FROM_BYTES);
-    buf_clear(batch);
-}
-
-void watch_gzip_write(struct watch *w, const char *bytes, size_t length)
-{
-    if (w->gzip->is_live) {
-        send_piece(w, bytes, length, false);
-        return;
-    }
-    buf_add(&w->gzip->batch, bytes, length);
-    if (w->gzip->batch.len >= BATCH_BYTES)
-        send_batch(w);
-}
-
 void watch_gzip_end_initial(struct watch *w)
 {
-    if (!w->gzip)
-        return;
-    send_batch(w);
-    buf_free(&w->gzip->batch);
-    w->gzip->is_live = true;
+    if (w->gzip)
+        w->gzip->is_live = true;
 }
 
 void watch_gzip_finish(struct watch *w)
 {
     if (!w->gzip)
         return;
-    watch_gzip_end_initial(w);
     cleanup_buf struct buf out = {0};
     gzip_stream_finish(&w->gzip->stream, &out);
     httpd_stream_write(w->stream, out.data, out.len);

@@ -75,9 +75,11 @@ static void finish_snapshot(struct snapshot *snapshot, bool complete)
 static void send_snapshot(struct snapshot *snapshot)
 {
     struct watch *w = snapshot->watch;
+    cleanup_buf struct buf batch = {0};
     size_t sent = 0;
     while (sent < snapshot->count && !w->over && (!snapshot->paced || watch_wait_for_client(w)))
-        watch_send_initial(w, snapshot->items[sent++]);
+        watch_send_initial(w, snapshot->items[sent++], &batch);
+    watch_flush(w, &batch);
     finish_snapshot(snapshot, sent == snapshot->count);
 }
 

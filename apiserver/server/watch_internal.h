@@ -51,10 +51,12 @@ struct watches {
 
 /* --- watch_events.c: under the watchers' lock, or by who alone writes --- */
 void watch_send(struct watch *w, struct cache_event *e);
-/* An object that was there before the watch. */
-void watch_send_initial(struct watch *w, struct stored *s);
-/* object: the stored form, parsed; taken. */
-void watch_write(struct watch *w, const char *type, cJSON *object);
+/* An object that was there before the watch. It may stay in `batch` until watch_flush(). */
+void watch_send_initial(struct watch *w, struct stored *s, struct buf *batch);
+/* Sends encoded events, and empties the buffer. */
+void watch_flush(struct watch *w, struct buf *events);
+/* An event whose bytes no other watcher shares. */
+void watch_write(struct watch *w, enum event_type type, const struct stored *s);
 void watch_write_error(struct watch *w, const struct error *err);
 void watch_write_bookmark(struct watch *w, uint64_t revision, bool initial_end);
 

@@ -8,7 +8,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "apiserver/schema/protobuf.h"
 #include "apiserver/storage/cacher_internal.h"
 #include "apiserver/storage/packed.h"
 #include "common/json/json.h"
@@ -28,16 +27,6 @@
 const char *const event_type_text[] = {"ADDED", "MODIFIED", "DELETED"};
 
 /* --- events --- */
-
-struct encoded *encoded_new(size_t len)
-{
-    struct encoded *e = malloc(sizeof *e + len);
-    if (!e)
-        abort();
-    e->refs = 1;
-    e->len = len;
-    return e;
-}
 
 struct encoded *encoded_ref(struct encoded *e)
 {
@@ -61,10 +50,10 @@ struct cache_event *cache_event_ref(struct cache_event *e)
 /* Whoever still sends them has references. Who resumes later has new ones made. */
 static void forget_encodings(struct cache_event *e)
 {
-    for (size_t i = 0; i < ARRAY_LEN(e->line); i++) {
-        encoded_unref(e->line[i]);
-        encoded_unref(e->frame[i]);
-        e->line[i] = e->frame[i] = NULL;
+    while (e->encodings) {
+        struct encoded *first = e->encodings;
+        e->encodings = first->next;
+        encoded_unref(first);
     }
 }
 
@@ -78,19 +67,7 @@ void cache_event_unref(struct cache_event *e)
     free(e);
 }
 
-static struct encoded *encode(const struct stored *s, enum event_type type)
-{
-    char head[48];
-    int n = snprintf(head, sizeof head, "{\"type\":\"%s\",\"object\":", event_type_text[type]);
-    struct encoded *e = encoded_new((size_t)n + s->len + 2);
-    memcpy(e->bytes, head, (size_t)n);
-    memcpy(e->bytes + n, s->json, s->len);
-    memcpy(e->bytes + n + s->len, "}\n", 2);
-    return e;
-}
-
-/* The object as somebody sees it for whom the event is of this type; a reference. */
-static struct stored *event_object_as(struct cache_event *e, enum event_type as)
+struct stored *cache_event_object(const struct cache_event *e, enum event_type as)
 {
     /* It left a selector: shown as it was, at the revision of the change. */
     if (as == EVENT_DELETED && e->type != EVENT_DELETED)
@@ -98,26 +75,21 @@ static struct stored *event_object_as(struct cache_event *e, enum event_type as)
     return stored_ref(e->object);
 }
 
-struct encoded *cache_event_line(struct cache_event *e, enum event_type as)
+struct encoded *cache_event_find_encoding(const struct cache_event *e, struct encoding_key key)
 {
-    if (!e->line[as]) {
-        cleanup_stored struct stored *object = event_object_as(e, as);
-        e->line[as] = encode(object, as);
-    }
-    return e->line[as];
+    struct encoded *found = e->encodings;
+    while (found && (found->key.resource != key.resource || found->key.variant != key.variant))
+        found = found->next;
+    return found;
 }
 
-struct encoded *cache_event_frame(struct cache_event *e, enum event_type as)
+struct encoded *cache_event_add_encoding(struct cache_event *e, struct encoding_key key,
+                                         const struct buf *bytes)
 {
-    if (!e->frame[as]) {
-        cleanup_stored struct stored *s = event_object_as(e, as);
-        cleanup_json cJSON *object = json_parse(s->json, s->len, NULL);
-        cleanup_buf struct buf b = {0};
-        protobuf_encode_watch_event(event_type_text[as], object, &b);
-        e->frame[as] = encoded_new(b.len);
-        memcpy(e->frame[as]->bytes, buf_str(&b), b.len);
-    }
-    return e->frame[as];
+    struct encoded *added = mem_realloc(NULL, sizeof *added + bytes->len);
+    *added = (struct encoded){.refs = 1, .key = key, .next = e->encodings, .len = bytes->len};
+    memcpy(added->bytes, buf_str(bytes), bytes->len);
+    return e->encodings = added;
 }
 
 static size_t event_bytes(const struct cache_event *e)

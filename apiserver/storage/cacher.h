@@ -20,10 +20,14 @@ extern const char *const event_type_text[];
 /* Bytes as sent to watchers, shared by all that want the same. */
 struct encoded {
     int refs; /* atomic */
+    struct encoding_key {
+        const struct resource *resource;
+        unsigned variant;
+    } key;
+    struct encoded *next; /* of the same event */
     size_t len;
     char bytes[];
 };
-struct encoded *encoded_new(size_t len);
 struct encoded *encoded_ref(struct encoded *e);
 void encoded_unref(void *e);
 
@@ -31,19 +35,20 @@ struct cache_event {
     int refs; /* atomic */
     enum event_type type;
     uint64_t revision;
-    struct stored *object; /* DELETED: the last state, with the revision of the deletion */
-    struct stored *old;    /* the state before; NULL for ADDED */
-    int64_t time_ms;       /* monotonic */
-    /* By type; made when first asked for; under the watchers' lock. */
-    struct encoded *line[3], *frame[3];
+    struct stored *object;     /* DELETED: the last state, with the revision of the deletion */
+    struct stored *old;        /* the state before; NULL for ADDED */
+    int64_t time_ms;           /* monotonic */
+    struct encoded *encodings; /* under the watchers' lock */
 };
 struct cache_event *cache_event_ref(struct cache_event *e);
 void cache_event_unref(struct cache_event *e);
-/* {"type":"...","object":...}\n of the event as it looks to somebody for whom it is of this type.
- * Borrowed. Only inside of deliver(). */
-struct encoded *cache_event_line(struct cache_event *e, enum event_type as);
-/* The same as a frame of a protobuf watch; empty when the object's kind has no such form. */
-struct encoded *cache_event_frame(struct cache_event *e, enum event_type as);
+/* The object for a watcher who sees the event as one of this type; a reference. */
+struct stored *cache_event_object(const struct cache_event *e, enum event_type as);
+/* Watchers who want the same bytes share them while an event is delivered. The first one adds a
+ * copy, under a key that says how they were made. Borrowed; NULL if none has been added. */
+struct encoded *cache_event_find_encoding(const struct cache_event *e, struct encoding_key key);
+struct encoded *cache_event_add_encoding(struct cache_event *e, struct encoding_key key,
+                                         const struct buf *bytes);
 
 /* What all objects that a request selects have in common; NULL where they may differ. The cache
  * uses it to skip other objects, but may still hand out some. The strings are borrowed. */

@@ -43,3 +43,14 @@ cJSON *stored_view(const struct resource *r, const struct stored *s, struct erro
     cJSON_Delete(object);
     return view;
 }
+
+struct json_slice stored_shown_text(const struct resource *r, const struct stored *s,
+                                    struct buf *scratch)
+{
+    if (!stored_needs_conversion(r, s))
+        return json_slice_of(stored_text(s, scratch), s->len);
+    cleanup_json cJSON *object = stored_view(r, s, NULL);
+    buf_clear(scratch);
+    json_print(object, scratch);
+    return json_slice_of(scratch->data, scratch->len);
+}

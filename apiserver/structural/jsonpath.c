@@ -5,6 +5,7 @@
 #include <string.h>
 #include "apiserver/structural/structural.h"
 #include "common/base/mem.h"
+#include "common/json/json_fields.h"
 
 /* Unions and ".." can make a search exponential. It costs one step for each value that it passes,
  * and for each byte of the remaining path that it may read there. */
@@ -178,6 +179,21 @@ static const cJSON *find(long *steps, const cJSON *value, const char *path)
         return find_in_children(steps, value, NULL, rest);
     unquote(name);
     return *name ? find(steps, json_get(value, name), rest) : NULL;
+}
+
+/* The path's first plain names, such as status.conditions. All below them may be read. */
+void jsonpath_add_fields(struct json_fields *fields, const char *path)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
+    size_t length = 0;
+    while (path[length] == '.' && length < PATH_BYTES_MAX) {
+        size_t name = strspn(path + length + 1, plain);
+        if (!name || !strchr(".[", path[length + 1 + name]))
+            break;
+        length += 1 + name;
+    }
+    cleanup_free char *names = length ? mem_strndup(path + 1, length - 1) : mem_strdup("*");
+    json_fields_add(fields, names);
 }
 
 const cJSON *jsonpath_find(const cJSON *object, const char *path)

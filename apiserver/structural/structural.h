@@ -68,6 +68,9 @@ bool format_matches(const char *format, const char *text);
 /* --- jsonpath.c: the paths of printer columns --- */
 /* The first value; NULL when there is none. */
 const cJSON *jsonpath_find(const cJSON *object, const char *path);
+/* Chooses the fields that jsonpath_find() may read. */
+struct json_fields;
+void jsonpath_add_fields(struct json_fields *fields, const char *path);
 
 /* Is the keyword true, or a list with items, anywhere in the schema? */
 bool structural_uses(const cJSON *schema, const char *keyword);

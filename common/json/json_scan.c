@@ -1,45 +1,25 @@
 /* Each kind of character becomes a mask with one bit for each byte of a block. A running XOR over
  * the quotes gives the bytes inside strings, and the brackets outside them are counted. */
 #include "common/json/json_scan.h"
-#include <endian.h>
-#include <stdint.h>
-#include <string.h>
-#ifdef __SSE2__
-#include <emmintrin.h>
-#endif
+#include "common/json/json_lanes.h"
 
-enum { BLOCK = 64, LANES = 16 };
-typedef signed char lanes __attribute__((vector_size(LANES)));
+enum { BLOCK = 64 };
 
 struct masks {
     uint64_t quotes, backslashes, opening, closing;
 };
 
-/* One bit for each lane of a comparison's result. */
-static uint64_t bits_of(lanes matches)
-{
-#ifdef __SSE2__
-    return (uint64_t)_mm_movemask_epi8((__m128i)matches);
-#else
-    const uint64_t high_bits = 0x8080808080808080, gather = 0x0002040810204081;
-    uint64_t halves[2];
-    memcpy(halves, &matches, sizeof halves);
-    return (le64toh(halves[0]) & high_bits) * gather >> 56 |
-           (le64toh(halves[1]) & high_bits) * gather >> 56 << 8;
-#endif
-}
-
 static struct masks classify(const char *block)
 {
     struct masks m = {0};
-    for (int i = 0; i < BLOCK; i += LANES) {
-        lanes bytes;
-        memcpy(&bytes, block + i, sizeof bytes);
-        lanes folded = bytes | 0x20; /* '[' becomes '{', and ']' becomes '}' */
-        m.quotes |= bits_of(bytes == '"') << i;
-        m.backslashes |= bits_of(bytes == '\\') << i;
-        m.opening |= bits_of(folded == '{') << i;
-        m.closing |= bits_of(folded == '}') << i;
+#pragma GCC unroll 4
+    for (int i = 0; i < BLOCK; i += JSON_LANES) {
+        json_lanes bytes = json_lanes_load(block + i);
+        json_lanes folded = bytes | 0x20; /* '[' becomes '{', and ']' becomes '}' */
+        m.quotes |= json_lanes_bits(bytes == '"') << i;
+        m.backslashes |= json_lanes_bits(bytes == '\\') << i;
+        m.opening |= json_lanes_bits(folded == '{') << i;
+        m.closing |= json_lanes_bits(folded == '}') << i;
     }
     return m;
 }

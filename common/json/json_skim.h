@@ -8,6 +8,14 @@
 struct json_slice {
     const char *at, *end;
 };
+static inline struct json_slice json_slice_of(const char *text, size_t length)
+{
+    return (struct json_slice){text, text + length};
+}
+static inline size_t json_slice_length(struct json_slice s)
+{
+    return (size_t)(s.end - s.at);
+}
 /* The next member of an object that begins at object->at, which moves on. The name is without its
  * quotes. False at the end, and where something else stands. */
 bool json_next_member(struct json_slice *object, struct json_slice *name, struct json_slice *value);

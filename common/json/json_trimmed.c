@@ -1,5 +1,4 @@
 #include "common/json/json_trimmed.h"
-#include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -7,7 +6,7 @@
 #include "common/base/strmap.h"
 #include "common/base/text.h"
 
-enum { RULES_MAX = 512 }; /* they come from the program's own tables */
+enum { RULES_MAX = 512 }; /* only the printer columns of CRDs can reach it; more are not checked */
 
 bool json_checks_trimmed;
 static void (*reporter)(const char *line);
@@ -29,8 +28,7 @@ int json_trimmed_mark(bool are_kept, const char *names)
     cleanup_free char *rule = mem_printf("%c%s", are_kept ? '+' : '-', names);
     pthread_mutex_lock(&lock);
     struct strmap_entry *entry = strmap_at(&marks, rule);
-    if (!entry->number) {
-        assert(marks.count < RULES_MAX);
+    if (!entry->number && marks.count < RULES_MAX) {
         entry->number = (int64_t)marks.count;
         rules[marks.count] = entry->key;
     }

@@ -136,6 +136,8 @@ static struct resource resource_customresourcedefinitions = {
     .storage_prefix = "apiextensions.k8s.io/customresourcedefinitions",
     .columns = columns_definition,
     .row = row_definition,
+    .row_fields =
+        "spec.scope spec.group spec.names spec.versions -spec.versions.schema status.conditions",
     .columns_since = 37,
     .generation = true,
     .has_status = true,

@@ -148,6 +148,8 @@ static struct resource resource_cronjobs = {
     .storage_prefix = "cronjobs",
     .columns = columns_cronjob,
     .row = row_cronjob,
+    .row_fields = "status spec -spec.jobTemplate spec.jobTemplate.spec.selector" CONTAINER_FIELDS(
+        "spec.jobTemplate.spec.template"),
     .generation = true,
     .has_status = true,
     .prepare = workload_prepare,
@@ -299,6 +301,7 @@ static struct resource resource_jobs = {
     .storage_prefix = "jobs",
     .columns = columns_job,
     .row = row_job,
+    .row_fields = "status spec -spec.template" CONTAINER_FIELDS("spec.template"),
     .field_selectors = NAMES("status.successful"),
     .field_value = job_field_value,
     .generation = true,

@@ -166,6 +166,9 @@ static struct resource resource_nodes = {
     .storage_prefix = "minions",
     .columns = columns_node,
     .row = row_node,
+    .row_fields =
+        "metadata.labels spec.unschedulable status.conditions.type status.conditions.status "
+        "status.addresses status.nodeInfo",
     .field_selectors = NAMES("spec.unschedulable"),
     .field_default = node_field_default,
     .has_status = true,

@@ -233,6 +233,10 @@ static void readiness_gates(const cJSON *pod, cJSON *cells)
     cell_str(cells, count ? buf_str(&b) : "<none>");
 }
 
+#define STATUS_FIELDS(list)                                                                        \
+    " " list ".name " list ".ready " list ".started " list ".restartCount " list ".state " list    \
+    ".lastState"
+
 static void row_pod(const cJSON *pod, cJSON *cells)
 {
     const char *phase = json_str_or(pod, "status.phase", ""),
@@ -721,6 +725,12 @@ static struct resource resource_pods = {
     .storage_prefix = "pods",
     .columns = columns_pod,
     .row = row_pod,
+    .row_fields =
+        "spec.containers.name spec.initContainers.name spec.initContainers.restartPolicy "
+        "spec.nodeName spec.readinessGates status.phase status.reason status.podIP status.podIPs "
+        "status.nominatedNodeName status.conditions.type status.conditions.status "
+        "status.conditions.reason" STATUS_FIELDS("status.containerStatuses")
+            STATUS_FIELDS("status.initContainerStatuses"),
     .row_conditions = row_conditions_pod,
     .field_selectors = NAMES("spec.nodeName", "spec.restartPolicy", "spec.schedulerName",
                              "spec.serviceAccountName", "spec.hostNetwork", "status.phase",

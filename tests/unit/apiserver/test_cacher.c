@@ -257,13 +257,10 @@ static void on_event(struct cache_watcher *w, struct cache_event *e)
     struct recorder *r = (struct recorder *)w;
     buf_printf(&r->text, "%s %s@%llu;", event_type_text[e->type], e->object->name,
                (unsigned long long)e->revision);
-    struct encoded *line = cache_event_line(e, e->type);
-    ck_assert(line == cache_event_line(e, e->type));
-    ck_assert_int_eq(line->bytes[line->len - 1], '\n');
-    cleanup_json cJSON *event = json_parse(line->bytes, line->len, NULL);
-    ck_assert_str_eq(json_str(event, "type"), event_type_text[e->type]);
+    cleanup_stored struct stored *shown = cache_event_object(e, e->type);
+    cleanup_json cJSON *object = json_parse(shown->json, shown->len, NULL);
     cleanup_free char *revision = mem_printf("%llu", (unsigned long long)e->revision);
-    ck_assert_str_eq(json_str(event, "object.metadata.resourceVersion"), revision);
+    ck_assert_str_eq(json_str(object, "metadata.resourceVersion"), revision);
 }
 
 static void on_reset(struct cache_watcher *w)
@@ -359,11 +356,10 @@ static void on_transition(struct cache_watcher *w, struct cache_event *e)
 {
     (void)w;
     for (int as = 0; as < 3; as++) {
-        struct encoded *line = cache_event_line(e, (enum event_type)as);
-        cleanup_json cJSON *event = json_parse(line->bytes, line->len, NULL);
-        buf_printf(&transitions, "%s n=%s@%s;", json_str(event, "type"),
-                   json_str(event, "object.metadata.labels.n"),
-                   json_str(event, "object.metadata.resourceVersion"));
+        cleanup_stored struct stored *shown = cache_event_object(e, (enum event_type)as);
+        cleanup_json cJSON *object = json_parse(shown->json, shown->len, NULL);
+        buf_printf(&transitions, "%s n=%s@%s;", event_type_text[as], json_str(object, "metadata.labels.n"),
+                   json_str(object, "metadata.resourceVersion"));
     }
 }
 

@@ -366,8 +366,10 @@ START_TEST(test_build)
     cleanup_json cJSON *shown = resource_from_stored(c->stored, object, NULL);
     ck_assert_str_eq(json_str_or(shown, "apiVersion", ""), "e.org/v1");
     cleanup_buf struct buf row = {0};
-    table_row(&row, c->stored, "v1", object, NULL, 0, TABLE_INCLUDE_NONE, true);
-    ck_assert_str_eq(buf_str(&row), "{\"cells\":[\"a\",1,\"1\",null],\"object\":null}");
+    cleanup_free char *text = json_text(object);
+    table_one((struct table){.resource = c->stored, .meta_version = "v1", .include = TABLE_INCLUDE_NONE},
+              json_slice_of(text, strlen(text)), &row);
+    ck_assert_str_eq(strstr(buf_str(&row), "\"rows\""), "\"rows\":[{\"cells\":[\"a\",1,\"1\",null],\"object\":null}]}\n");
     cleanup_json cJSON *wrong =
         parse("{'kind':'X','apiVersion':'e.org/v1','metadata':{'labels':{'a':1}}}");
     ck_assert(!schema_decode(c->stored->type, wrong, NULL, &err));

@@ -85,6 +85,11 @@ static const char *const objects[] = {
     "found\",\"reason\":\"NotFound\",\"details\":{\"name\":\"x\",\"kind\":\"pods\"},\"code\":404}",
 };
 
+static struct json_slice whole_text(const char *text)
+{
+    return json_slice_of(text, strlen(text));
+}
+
 static void assert_same(const cJSON *got, const cJSON *want)
 {
     cleanup_free char *text_a = json_text(got), *text_b = json_text(want);
@@ -110,8 +115,8 @@ START_TEST(test_watch_frames)
     cleanup_buf struct buf b = {0};
     cleanup_json cJSON *pod = json_parse(objects[3], strlen(objects[3]), NULL);
     cleanup_json cJSON *lease = json_parse(objects[4], strlen(objects[4]), NULL);
-    ck_assert(protobuf_encode_watch_event("ADDED", pod, &b));
-    ck_assert(protobuf_encode_watch_event("MODIFIED", lease, &b));
+    ck_assert(protobuf_encode_watch_event("ADDED", whole_text(objects[3]), &b));
+    ck_assert(protobuf_encode_watch_event("MODIFIED", whole_text(objects[4]), &b));
     const unsigned char *p = (const unsigned char *)b.data, *end = p + b.len;
     const char *const types[] = {"ADDED", "MODIFIED"};
     const cJSON *const want[] = {pod, lease};
@@ -145,9 +150,9 @@ START_TEST(test_list)
     cleanup_json cJSON *item = json_parse(objects[0], strlen(objects[0]), NULL);
     cleanup_buf struct buf b = {0};
     struct protobuf_list l;
-    ck_assert(protobuf_list_open(&l, list, &b));
-    protobuf_list_add(&l, item);
-    protobuf_list_add(&l, item);
+    ck_assert(protobuf_list_open(&l, whole_text(head), &b));
+    protobuf_list_add(&l, whole_text(objects[0]));
+    protobuf_list_add(&l, whole_text(objects[0]));
     cleanup_buf struct buf whole = {0};
     protobuf_list_close(&l, 0, &whole);
     buf_add(&whole, b.data, b.len);
@@ -168,8 +173,8 @@ START_TEST(test_unknown_kind)
     cleanup_buf struct buf b = {0};
     struct protobuf_list l;
     ck_assert(!protobuf_encode(o, &b));
-    ck_assert(!protobuf_encode_watch_event("ADDED", o, &b));
-    ck_assert(!protobuf_list_open(&l, o, &b));
+    ck_assert(!protobuf_encode_watch_event("ADDED", whole_text(text), &b));
+    ck_assert(!protobuf_list_open(&l, whole_text(text), &b));
     ck_assert(!protobuf_encode(NULL, &b));
     ck_assert_uint_eq(b.len, 0);
 }

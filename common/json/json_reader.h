@@ -1,0 +1,74 @@
+/* Reads JSON text from front to back without building a tree, for code that writes it in another
+ * format. The text should be valid. Other text gives arbitrary values, but reading stays within
+ * it and comes to its end. The hot functions are inline: an object has hundreds of values. */
+#pragma once
+#include "common/base/buf.h"
+#include "common/json/json.h"
+#include "common/json/json_lanes.h"
+#include "common/json/json_skim.h"
+
+struct json_reader {
+    struct json_slice rest;
+    struct buf unescaped; /* the caller frees it */
+};
+
+/* The first character of the next value or punctuation; NUL at the end. */
+static inline char json_reader_peek(struct json_reader *r)
+{
+    for (; r->rest.at < r->rest.end; r->rest.at++)
+        if (__builtin_expect((unsigned char)*r->rest.at > ' ', true))
+            return *r->rest.at;
+    return '\0';
+}
+
+static inline char json_reader_take(struct json_reader *r)
+{
+    char c = json_reader_peek(r);
+    r->rest.at += c != '\0';
+    return c;
+}
+
+/* Call it before an object or array, and after each of its values. True if another member or item
+ * follows; otherwise the closing bracket has been read. */
+static inline bool json_reader_next(struct json_reader *r)
+{
+    char c = json_reader_take(r);
+    if (c == ',')
+        return true;
+    if (c != '{' && c != '[')
+        return false;
+    c = json_reader_peek(r);
+    r->rest.at += c == '}' || c == ']';
+    return c != '}' && c != ']';
+}
+
+/* The next value, as it is written. */
+struct json_slice json_reader_raw(struct json_reader *r);
+/* The next value as a tree, or NULL. The caller frees it. */
+cJSON *json_reader_tree(struct json_reader *r);
+/* The next value if it is a number, as json_number_int() gives it; otherwise 0. */
+int64_t json_reader_int(struct json_reader *r);
+/* The bytes that the next value stands for if it is a string, otherwise none. They are in
+ * r->unescaped until the next call, and a NUL follows them. */
+struct json_slice json_reader_copy_string(struct json_reader *r);
+
+/* The same without a NUL, and without a copy if the string is plain ASCII. */
+static inline struct json_slice json_reader_string(struct json_reader *r)
+{
+    if (json_reader_peek(r) == '"') {
+        const char *begin = r->rest.at + 1, *end = json_skip_plain(begin, r->rest.end);
+        if (end < r->rest.end && *end == '"') {
+            r->rest.at = end + 1;
+            return (struct json_slice){begin, end};
+        }
+    }
+    return json_reader_copy_string(r);
+}
+
+/* A member's name, and the colon. */
+static inline struct json_slice json_reader_name(struct json_reader *r)
+{
+    struct json_slice name = json_reader_string(r);
+    json_reader_take(r);
+    return name;
+}
