@@ -33,12 +33,17 @@ static inline uint64_t json_lanes_bits(json_lanes matches)
 #endif
 }
 
-/* The first quote, backslash, control character or byte outside ASCII; `end` if there is none. */
+/* The lanes with a quote, a backslash, a control character or a byte outside ASCII. */
+static inline uint64_t json_lanes_special(json_lanes bytes)
+{
+    return json_lanes_bits((bytes < ' ') | (bytes == '"') | (bytes == '\\'));
+}
+
+/* The first such byte; `end` if there is none. */
 static inline const char *json_skip_plain(const char *at, const char *end)
 {
     for (; end - at >= JSON_LANES; at += JSON_LANES) {
-        json_lanes bytes = json_lanes_load(at);
-        uint64_t special = json_lanes_bits((bytes < ' ') | (bytes == '"') | (bytes == '\\'));
+        uint64_t special = json_lanes_special(json_lanes_load(at));
         if (special)
             return at + __builtin_ctzll(special);
     }

@@ -1,9 +1,10 @@
 #include "common/json/json_skim.h"
 #include <string.h>
 #include "common/json/json.h"
+#include "common/json/json_lanes.h"
 #include "common/json/json_scan.h"
 
-static void skip_space(struct json_slice *s)
+static inline void skip_space(struct json_slice *s)
 {
     while (s->at < s->end && json_is_space(*s->at))
         s->at++;
@@ -13,6 +14,12 @@ static void skip_space(struct json_slice *s)
 static void skip_string(struct json_slice *s)
 {
     const char *begin = ++s->at;
+    uint64_t special =
+        s->end - begin >= JSON_LANES ? json_lanes_special(json_lanes_load(begin)) : 0;
+    if (special && begin[__builtin_ctzll(special)] == '"') { /* most strings are short */
+        s->at += __builtin_ctzll(special) + 1;
+        return;
+    }
     for (;;) {
         const char *quote = memchr(s->at, '"', (size_t)(s->end - s->at));
         if (!quote) {

@@ -37,7 +37,8 @@ START_TEST(agrees_with_reading_byte_by_byte)
         const char *end = text + scan_bytes(&wanted, text, len), *at = text;
         while (got.depth && at < text + len) {
             size_t piece = 1 + (size_t)rand_r(&seed) % 150, left = (size_t)(text + len - at);
-            at = json_scan_out(&got, 0, at, at + (piece < left ? piece : left));
+            at = (_i ? json_scan_out : json_scan_out_portably)(&got, 0, at,
+                                                               at + (piece < left ? piece : left));
         }
         if (at != end || got.depth != wanted.depth || got.in_string != wanted.in_string ||
             got.escaped != wanted.escaped)
@@ -52,7 +53,7 @@ int main(void)
 {
     Suite *s = suite_create("json_scan");
     TCase *t = tcase_create("json_scan");
-    tcase_add_test(t, agrees_with_reading_byte_by_byte);
+    tcase_add_loop_test(t, agrees_with_reading_byte_by_byte, 0, 2);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
