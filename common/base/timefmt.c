@@ -72,12 +72,19 @@ static bool literal(const char **s, char c)
     return true;
 }
 
+/* Counted from 1970, for months 1 to 13. Years begin in March here, so a leap day is their last. */
+static int64_t days_before_month(int year, int month)
+{
+    enum { ERA_YEARS = 400, DAYS_TO_1970 = 719468 + 146097 }; /* from March of the year -400 */
+    int years = year + ERA_YEARS - (month < 3), months = (month + 9) % 12;
+    return years * 365 + years / 4 - years / 100 + years / ERA_YEARS + (153 * months + 2) / 5 - DAYS_TO_1970;
+}
+
 bool time_parse(const char *text, int64_t *unix_micros)
 {
     if (!text)
         return false;
     const char *s = text;
-    struct tm tm = {0};
     int year = digits(&s, 4);
     if (year < 0 || !literal(&s, '-'))
         return false;
@@ -123,16 +130,11 @@ bool time_parse(const char *text, int64_t *unix_micros)
     }
     if (*s)
         return false;
-    tm.tm_year = year - 1900;
-    tm.tm_mon = month - 1;
-    tm.tm_mday = day;
-    tm.tm_hour = hour;
-    tm.tm_min = minute;
-    tm.tm_sec = second;
-    time_t t = timegm(&tm);
-    if (tm.tm_mday != day)
+    int64_t days = days_before_month(year, month) + day - 1;
+    int of_day = (hour * 60 + minute) * 60 + second;
+    if (days >= days_before_month(year, month + 1) || of_day == 86400)
         return false; /* 30 February */
-    *unix_micros = ((int64_t)t - offset) * 1000000 + micros;
+    *unix_micros = (days * 86400 + of_day - offset) * 1000000 + micros;
     return true;
 }
 

@@ -128,6 +128,15 @@ START_TEST(times)
                                       "2026-09-21T14:13:20.Z"};
     for (size_t i = 0; i < ARRAY_LEN(bad); i++)
         ck_assert_msg(!time_parse(bad[i], &t), "%s", bad[i]);
+    for (int year = 0; year <= 9999; year += year > 1890 && year < 2110 ? 1 : 25)
+        for (int i = 0; i < 12 * 5; i++) {
+            int day = i % 5 ? 27 + i % 5 : 1;
+            struct tm tm = {.tm_year = year - 1900, .tm_mon = i / 5, .tm_mday = day, .tm_hour = 23};
+            int64_t wanted = (int64_t)timegm(&tm) * 1000000;
+            cleanup_free char *text = mem_printf("%04d-%02d-%02dT23:00:00Z", year, i / 5 + 1, day);
+            if (time_parse(text, &t) ? t != wanted || tm.tm_mday != day : tm.tm_mday == day)
+                ck_abort_msg("%s differs from timegm()", text);
+        }
 }
 END_TEST
 
