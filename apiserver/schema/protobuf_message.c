@@ -5,8 +5,10 @@
  * parts: https://protobuf.dev/programming-guides/encoding/#last-one-wins */
 #include "apiserver/schema/protobuf_message.h"
 #include <stdatomic.h>
+#include <sys/param.h>
 #include "apiserver/schema/go_escapes.h"
 #include "apiserver/schema/protobuf_wire.h"
+#include "apiserver/schema/schema_internal.h"
 #include "common/base/duration.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -33,6 +35,29 @@ static inline void put_string(struct encoder *e, uint32_t number)
 {
     struct json_slice text = json_reader_string(&e->json);
     wire_put_bytes(e->out, number, text.at, json_slice_length(text));
+}
+
+/* Most values are plain strings that fit into two vectors. False, with nothing done, for others. */
+static inline bool put_short_string(struct encoder *e, uint32_t number)
+{
+    enum { LONGEST = 2 * JSON_LANES };
+    const char *text = e->json.rest.at + 1;
+    if (e->json.rest.end - e->json.rest.at < LONGEST + 2 || *e->json.rest.at != '"')
+        return false;
+    const json_lanes first = json_lanes_load(text), second = json_lanes_load(text + JSON_LANES);
+    size_t length = (size_t)__builtin_ctzll(
+        json_lanes_special(first) | json_lanes_special(second) << JSON_LANES | 1ULL << LONGEST);
+    if (text[length] != '"')
+        return false;
+    e->json.rest.at = text + length + 1;
+    struct buf *out = e->out;
+    char *to =
+        wire_write_varint(wire_reserve(out, WIRE_HEAD_MAX + LONGEST), number << 3 | WIRE_BYTES);
+    *to++ = (char)length;
+    memcpy(to, &first, JSON_LANES);
+    memcpy(to + JSON_LANES, &second, JSON_LANES);
+    wire_advance(out, to + length);
+    return true;
 }
 
 static void put_message(struct encoder *e, const struct schema_type *type, uint32_t number)
@@ -167,9 +192,9 @@ static void put_list(struct encoder *e, const struct schema_field *field, uint32
 
 static void put_map(struct encoder *e, const struct schema_field *field)
 {
-    for (bool is_map = opens(e, '{'); is_map && json_reader_next(&e->json);) {
+    struct json_slice key;
+    for (bool is_map = opens(e, '{'); is_map && json_reader_member(&e->json, &key);) {
         size_t entry = wire_open(e->out, field->number);
-        struct json_slice key = json_reader_name(&e->json);
         wire_put_bytes(e->out, 1, key.at, json_slice_length(key));
         if (field->shape == SCHEMA_MAP_OF_LISTS) {
             size_t list = wire_open(e->out, 2);
@@ -182,25 +207,39 @@ static void put_map(struct encoder *e, const struct schema_field *field)
     }
 }
 
-/* A table that all threads share remembers where a name was found. That is only a guess. */
-static inline const struct schema_field *find_field(const struct schema_type *type,
-                                                    struct json_slice name)
+static const struct schema_field *search_field(const struct schema_type *type,
+                                               struct json_slice name)
 {
-    enum { BITS = 12, NAME_MAX_BYTES = 127 };
+    cleanup_free char *copy = mem_strndup(name.at, json_slice_length(name));
+    return strlen(copy) == json_slice_length(name) ? schema_field(type, copy) : NULL;
+}
+
+/* A table that all threads share remembers where a name was found. That guess is checked with one
+ * vector comparison, and with a second comparison if the name is long. */
+static inline const struct schema_field *
+find_field(const struct encoder *e, const struct schema_type *type, struct json_slice name)
+{
+    enum { BITS = 13 };
     static atomic_uchar positions[1 << BITS];
-    size_t length = json_slice_length(name);
-    if (!length || length > NAME_MAX_BYTES || !type->field_count)
-        return NULL;
-    const unsigned char *bytes = (const unsigned char *)name.at;
-    uint64_t hash = (uint64_t)(uintptr_t)type << 32 ^ length << 24 ^ (uint64_t)bytes[0] << 16 ^
-                    (uint64_t)bytes[length / 2] << 8 ^ bytes[length - 1];
+    static const char masks[2 * JSON_LANES] = {-1, -1, -1, -1, -1, -1, -1, -1,
+                                               -1, -1, -1, -1, -1, -1, -1};
+    if (name.at == e->json.unescaped.data || e->json.rest.end - name.at < JSON_LANES)
+        return search_field(type, name);
+    size_t length = json_slice_length(name), start = MIN(length, SCHEMA_NAME_START);
+    json_lanes key = json_lanes_load(name.at) & json_lanes_load(masks + SCHEMA_NAME_START - start);
+    uint64_t hash;
+    memcpy(&hash, &key, sizeof hash);
+    hash += ((uintptr_t)type << 16) + (length << 8) + (unsigned char)name.end[-1];
     atomic_uchar *position = &positions[hash * 0x9e3779b97f4a7c15 >> (64 - BITS)];
     size_t guess = atomic_load_explicit(position, memory_order_relaxed);
     const struct schema_field *field = &type->fields[guess < type->field_count ? guess : 0];
-    if (strlen(field->name) == length && !memcmp(field->name, name.at, length))
+    if (guess < type->field_count &&
+        json_lanes_bits(key == json_lanes_load(schema_name_starts[field - schema_fields])) ==
+            0xffff &&
+        (length < SCHEMA_NAME_START ||
+         (!strncmp(field->name, name.at, length) && !field->name[length])))
         return field;
-    cleanup_free char *copy = mem_strndup(name.at, length);
-    field = strlen(copy) == length ? schema_field(type, copy) : NULL;
+    field = search_field(type, name);
     if (field)
         atomic_store_explicit(position, (unsigned char)(field - type->fields),
                               memory_order_relaxed);
@@ -215,10 +254,8 @@ struct inlined {
     size_t begins[INLINED_MAX];
 };
 
-static inline void switch_inlined(struct buf *out, struct inlined *open, const uint8_t *wanted)
+static void switch_inlined(struct buf *out, struct inlined *open, const uint8_t *wanted)
 {
-    if (!memcmp(open->numbers, wanted, INLINED_MAX))
-        return;
     size_t common = 0;
     while (common < INLINED_MAX && open->numbers[common] == wanted[common])
         common++;
@@ -240,22 +277,27 @@ static void put_fields(struct encoder *e, const struct schema_type *type)
     /* Nothing follows the outermost object, so metadata is written without reading the rest. */
     size_t left = e->depth++ ? SIZE_MAX : type->field_count;
     struct inlined open = {0};
-    while (left && json_reader_next(&e->json)) {
-        const struct schema_field *field = find_field(type, json_reader_name(&e->json));
+    for (struct json_slice name; left && json_reader_member(&e->json, &name);) {
+        const struct schema_field *field = find_field(e, type, name);
         if (!field || json_reader_peek(&e->json) == 'n') {
             json_reader_raw(&e->json);
             continue;
         }
-        switch_inlined(e->out, &open, field->inlined);
+        left--;
+        if (memcmp(open.numbers, field->inlined, INLINED_MAX) != 0)
+            switch_inlined(e->out, &open, field->inlined);
+        if (field->shape == SCHEMA_ONE && field->value == SCHEMA_STRING &&
+            put_short_string(e, field->number))
+            continue;
         if (field->shape == SCHEMA_ONE)
             put_value(e, field, field->number);
         else if (field->shape == SCHEMA_LIST)
             put_list(e, field, field->number);
         else
             put_map(e, field);
-        left--;
     }
-    switch_inlined(e->out, &open, none);
+    if (open.numbers[0])
+        switch_inlined(e->out, &open, none);
     e->depth--;
 }
 

@@ -583,6 +583,11 @@ static void print_fields(FILE *out)
         if (t->count > 62)
             die(t->file, t->line, "more than 62 fields: the decoder's bit set is too small");
     }
+    fputs("};\n\nconst struct schema_field *const schema_fields = fields;\n"
+          "const char schema_name_starts[][SCHEMA_NAME_START + 1] = {\n", out);
+    for (int i = 0; i < type_count; i++)
+        for (int k = 0; k < types[i].count; k++)
+            fprintf(out, "    \"%.15s\",\n", types[i].fields[k].name);
     fputs("};\n\n", out);
 }
 

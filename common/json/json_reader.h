@@ -21,25 +21,21 @@ static inline char json_reader_peek(struct json_reader *r)
     return '\0';
 }
 
-static inline char json_reader_take(struct json_reader *r)
-{
-    char c = json_reader_peek(r);
-    r->rest.at += c != '\0';
-    return c;
-}
-
 /* Call it before an object or array, and after each of its values. True if another member or item
  * follows; otherwise the closing bracket has been read. */
 static inline bool json_reader_next(struct json_reader *r)
 {
-    char c = json_reader_take(r);
-    if (c == ',')
-        return true;
-    if (c != '{' && c != '[')
+    char c = json_reader_peek(r);
+    if (!c)
         return false;
+    r->rest.at++;
+    if (c != '{' && c != '[')
+        return c == ',';
     c = json_reader_peek(r);
-    r->rest.at += c == '}' || c == ']';
-    return c != '}' && c != ']';
+    if (c != '}' && c != ']')
+        return true;
+    r->rest.at++;
+    return false;
 }
 
 /* The next value, as it is written. */
@@ -65,10 +61,21 @@ static inline struct json_slice json_reader_string(struct json_reader *r)
     return json_reader_copy_string(r);
 }
 
-/* A member's name, and the colon. */
-static inline struct json_slice json_reader_name(struct json_reader *r)
+/* json_reader_next() for an object. Also reads the member's name, as json_reader_string() does. */
+static inline bool json_reader_member(struct json_reader *r, struct json_slice *name)
 {
-    struct json_slice name = json_reader_string(r);
-    json_reader_take(r);
-    return name;
+    const char *at = r->rest.at, *end = r->rest.end;
+    if (end - at > 2 && (at[0] == ',' || at[0] == '{') && at[1] == '"') {
+        const char *quote = json_skip_plain(at + 2, end);
+        if (end - quote > 1 && quote[0] == '"' && quote[1] == ':') {
+            *name = (struct json_slice){at + 2, quote};
+            r->rest.at = quote + 2;
+            return true;
+        }
+    }
+    if (!json_reader_next(r))
+        return false;
+    *name = json_reader_string(r);
+    r->rest.at += json_reader_peek(r) == ':';
+    return true;
 }
