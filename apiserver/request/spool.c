@@ -1,20 +1,24 @@
-/* Blocks are compressed with LZ4, which an I/O thread unpacks about as fast as it copies, or
- * at once with gzip if they will be sent like that. */
+/* Blocks are compressed with LZ4, which an I/O thread unpacks about as fast as it copies, or at
+ * once with gzip if they will be sent like that. LZ4 adds a seventh to the cost of a list, so the
+ * responses of the moment may together keep a few megabytes as they are. */
 #include "apiserver/request/spool.h"
 #include <assert.h>
 #include <lz4.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <sys/param.h>
 #include "common/base/mem.h"
 
-enum { BLOCK_BYTES = 256 << 10, GZIP_PIECE_BYTES = 2 * BLOCK_BYTES };
+enum { BLOCK_BYTES = 256 << 10, GZIP_PIECE_BYTES = 2 * BLOCK_BYTES, PLAIN_MAX = 8 << 20 };
 static_assert((int)BLOCK_BYTES >= (int)GZIP_MIN, "a response with a block is long enough for gzip");
 
 struct spool_block {
     struct spool_block *next;
-    int len, packed_len;
-    char packed[];
+    struct buf bytes;
+    int unpacked_len; /* 0 if the bytes are not packed */
 };
+
+static atomic_size_t plain_bytes; /* in the blocks of all spools */
 
 static void deflate_tail(struct spool *spool)
 {
@@ -24,13 +28,27 @@ static void deflate_tail(struct spool *spool)
                         MIN(spool->tail.len - at, GZIP_PIECE_BYTES), true, &spool->deflated);
 }
 
-static void pack_tail(struct spool *spool)
+static struct buf pack(const struct buf *bytes)
 {
-    int len = (int)spool->tail.len, room = LZ4_compressBound(len);
-    struct spool_block *block = mem_realloc(NULL, sizeof *block + (size_t)room);
-    *block = (struct spool_block){.len = len};
-    block->packed_len = LZ4_compress_default(spool->tail.data, block->packed, len, room);
-    block = mem_realloc(block, sizeof *block + (size_t)block->packed_len);
+    int room = LZ4_compressBound((int)bytes->len);
+    char *packed = mem_realloc(NULL, (size_t)room);
+    size_t len = (size_t)LZ4_compress_default(bytes->data, packed, (int)bytes->len, room);
+    return (struct buf){.data = mem_realloc(packed, len), .len = len, .cap = len};
+}
+
+static void keep_tail(struct spool *spool)
+{
+    struct spool_block *block = mem_alloc(sizeof *block);
+    struct buf *tail = &spool->tail;
+    if (atomic_load(&plain_bytes) + tail->cap <= PLAIN_MAX) {
+        atomic_fetch_add(&plain_bytes, tail->cap);
+        block->bytes = *tail;
+        *tail = (struct buf){0};
+        buf_reserve(tail, BLOCK_BYTES);
+    } else {
+        block->bytes = pack(tail);
+        block->unpacked_len = (int)tail->len;
+    }
     *(spool->last ? &spool->last->next : &spool->first) = block;
     spool->last = block;
 }
@@ -39,28 +57,41 @@ void spool_compact(struct spool *spool, const struct api_request *req)
 {
     if (spool->tail.len < BLOCK_BYTES || spool->tail.len > LZ4_MAX_INPUT_SIZE)
         return;
-    (req->gzip ? deflate_tail : pack_tail)(spool);
     spool->block_bytes += spool->tail.len;
+    (req->gzip ? deflate_tail : keep_tail)(spool);
     buf_clear(&spool->tail);
+}
+
+/* The caller frees the bytes. */
+static struct buf take_block(struct spool *spool, int *unpacked_len)
+{
+    cleanup_free struct spool_block *block = spool->first;
+    spool->first = block->next;
+    *unpacked_len = block->unpacked_len;
+    if (!block->unpacked_len)
+        atomic_fetch_sub(&plain_bytes, block->bytes.cap);
+    return block->bytes;
 }
 
 /* Replaces the head by the part that follows it. False at the end. */
 static bool advance(struct spool *spool)
 {
     struct buf *head = &spool->head;
-    cleanup_free struct spool_block *block = spool->first;
-    if (!block) {
-        buf_free(head);
+    buf_free(head);
+    if (!spool->first) {
         *head = spool->tail;
         spool->tail = (struct buf){0};
         return head->len > 0;
     }
-    buf_clear(head);
-    buf_reserve(head, (size_t)block->len);
-    if (LZ4_decompress_safe(block->packed, head->data, block->packed_len, block->len) != block->len)
+    int len;
+    *head = take_block(spool, &len);
+    if (!len)
+        return true;
+    cleanup_buf struct buf packed = *head;
+    *head = (struct buf){
+        .data = mem_realloc(NULL, (size_t)len), .len = (size_t)len, .cap = (size_t)len};
+    if (LZ4_decompress_safe(packed.data, head->data, (int)packed.len, len) != len)
         abort(); /* memory has been overwritten */
-    head->len = (size_t)block->len;
-    spool->first = block->next;
     return true;
 }
 
@@ -88,10 +119,8 @@ static size_t send_piece(void *owner, uint64_t at, char *out, size_t max)
 static void sender_free(void *owner)
 {
     struct spool *spool = &((struct sender *)owner)->spool;
-    for (struct spool_block *block = spool->first, *next; block; block = next) {
-        next = block->next;
-        free(block);
-    }
+    for (int len; spool->first;)
+        free(take_block(spool, &len).data);
     buf_free(&spool->head);
     buf_free(&spool->tail);
     free(owner);
