@@ -101,7 +101,10 @@ static bool send_frames(struct httpd_connection *c)
             left -= (ssize_t)part;
             if (used < HTTPD_RECORD)
                 break;
-            if (!send_or_keep(c, record, used))
+            c->more = left > 0; /* the kernel then sends several records in one packet */
+            bool ok = send_or_keep(c, record, used);
+            c->more = false;
+            if (!ok)
                 return false;
             used = 0;
             records++;
