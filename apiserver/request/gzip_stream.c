@@ -31,7 +31,7 @@ static bool add_compressed(const char *bytes, size_t length, struct buf *out)
     if (!length || length > UINT32_MAX)
         return false;
     buf_reserve(out, length);
-    cleanup_free struct isal_zstream *z = mem_realloc(NULL, sizeof *z);
+    cleanup_free struct isal_zstream *z = mem_alloc(sizeof *z);
     isal_deflate_stateless_init(z);
     z->level = 1;
     z->flush = FULL_FLUSH;
