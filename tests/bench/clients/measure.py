@@ -1,6 +1,14 @@
 """measure.py DIRECTORY NAME,URL,PKI,PID,PID...: the servers take turns at each row. The first one is compared with the others."""
-import contextlib, json, os, re, statistics, sys, time, zlib
-import objects, webhook
+import contextlib
+import json
+import os
+import re
+import statistics
+import sys
+import time
+import zlib
+import objects
+import webhook
 from api_checks import MERGE, eventually
 from server import Request, Server
 

@@ -1,5 +1,11 @@
 """One control plane of the benchmark: its CPU time, and requests to it with curl over HTTP/2."""
-import collections, ctypes, itertools, json, pathlib, subprocess, time
+import collections
+import ctypes
+import itertools
+import json
+import pathlib
+import subprocess
+import time
 
 Request = collections.namedtuple("Request", "path accept gzip method body content_type", defaults=("application/json", False, "GET", None, "application/json"))
 

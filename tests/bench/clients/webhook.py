@@ -1,5 +1,10 @@
 """An admission webhook on loopback that adds a label to each pod that has the label `hooked`."""
-import base64, http.server, json, pathlib, ssl, threading
+import base64
+import http.server
+import json
+import pathlib
+import ssl
+import threading
 
 PATCH = base64.b64encode(json.dumps([{"op": "add", "path": "/metadata/labels/seen", "value": "yes"}]).encode()).decode()
 
