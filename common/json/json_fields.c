@@ -51,8 +51,8 @@ static void choose_marks(struct json_fields *fields)
 void json_fields_add(struct json_fields *fields, const char *paths)
 {
     while (*(paths += strspn(paths, " "))) {
-        bool keep = *paths != '-', as_text = *paths == '=';
-        paths += !keep || as_text;
+        bool keep = *paths != '-', as_text = *paths == '=', names_only = *paths == '#';
+        paths += !keep || as_text || names_only;
         struct json_fields *at = fields;
         while (*paths && *paths != ' ') {
             size_t len = strcspn(paths, ". ");
@@ -62,6 +62,7 @@ void json_fields_add(struct json_fields *fields, const char *paths)
         }
         at->decided = true;
         at->as_text = as_text;
+        at->names_only = names_only;
         decide(at, keep);
     }
     choose_marks(fields);
@@ -74,6 +75,7 @@ void json_fields_add_below(struct json_fields *fields, const char *name,
     child->keep = below->keep;
     child->decided = below->decided;
     child->as_text = below->as_text;
+    child->names_only = below->names_only;
     for (size_t i = 0; i < below->child_count; i++)
         json_fields_add_below(child, below->children[i].name, &below->children[i]);
     choose_marks(fields);

@@ -10,10 +10,11 @@
 struct json_fields {
     char *name;
     size_t name_len;
-    bool decided; /* a path ends here */
-    bool keep;    /* applies to the members that have no entry in `children` */
-    bool as_text; /* the value becomes one cJSON_Raw node */
-    int mark;     /* of the objects that are parsed with it; see json_trimmed.h */
+    bool decided;    /* a path ends here */
+    bool keep;       /* applies to the members that have no entry in `children` */
+    bool as_text;    /* the value becomes one cJSON_Raw node */
+    bool names_only; /* the values of its members become null */
+    int mark;        /* of the objects that are parsed with it; see json_trimmed.h */
     struct json_fields *children;
     size_t child_count;
 };
@@ -22,7 +23,8 @@ struct json_fields {
  * "metadata spec.containers.name -metadata.annotations". A path keeps the field with everything
  * below it, "-path" leaves it out, and "*" keeps the whole document. The longest matching path
  * decides. A path that leads through an array applies to each element. "=path" keeps the
- * field as text, for a tree that is printed again without looking into it. */
+ * field as text, for a tree that is printed again without looking into it. "#path" keeps only
+ * the names of an object's members. */
 void json_fields_add(struct json_fields *fields, const char *paths);
 /* Applies a copy of another choice to one member. */
 void json_fields_add_below(struct json_fields *fields, const char *name,

@@ -433,13 +433,18 @@ static bool parse_or_skip_member(struct parser *p, cJSON *object, const struct j
         json_fields_find(fields, p->at + 1, (size_t)(rest.at - p->at) - 2);
     if (entry ? entry->keep || entry->child_count : fields->keep) {
         cJSON *member = add_member(object);
-        return parse_key(p, member) && parse_chosen(p, member, entry);
+        if (!parse_key(p, member))
+            return false;
+        if (!fields->names_only)
+            return parse_chosen(p, member, entry);
+        json_set_type(member, cJSON_NULL);
+    } else {
+        p->at = rest.at;
+        skip_space(p);
+        if (peek(p) != ':')
+            return fail(p, "after object key");
+        p->at++;
     }
-    p->at = rest.at;
-    skip_space(p);
-    if (peek(p) != ':')
-        return fail(p, "after object key");
-    p->at++;
     skip_space(p);
     rest.at = p->at;
     json_skip_value(&rest);
@@ -467,7 +472,7 @@ static bool parse_chosen(struct parser *p, cJSON *item, const struct json_fields
         return keep_as_text(p, item);
     if (peek(p) != '{' && peek(p) != '[')
         return begin_value(p, item); /* a hardened build clears parse_tree()'s 8 KB for each call */
-    if (!fields || !fields->child_count)
+    if (!fields || !(fields->child_count || fields->names_only))
         return parse_tree(p, item);
     bool is_object = peek(p) == '{';
     begin_value(p, item);

@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     struct json_fields all = {0}, some = {0};
     json_fields_add(&all, "* items.metadata.name");
-    json_fields_add(&some, "kind items.metadata -items.metadata.name");
+    json_fields_add(&some, "kind #data items.metadata -items.metadata.name");
     cleanup_json cJSON *same = json_parse_fields(text, len, &all, NULL);
     cleanup_json cJSON *part = json_parse_fields(text, len, &some, NULL);
     json_fields_clear(&all);

@@ -81,7 +81,7 @@ static struct resource resource_configmaps = {
     .storage_prefix = "configmaps",
     .columns = columns_configmap,
     .row = row_configmap,
-    .row_fields = "data binaryData",
+    .row_fields = "#data #binaryData",
     .validate = validate_configmap,
 };
 
@@ -185,7 +185,7 @@ static struct resource resource_secrets = {
     .storage_prefix = "secrets",
     .columns = columns_secret,
     .row = row_secret,
-    .row_fields = "type data",
+    .row_fields = "type #data",
     .field_selectors = NAMES("type"),
     .set_defaults = default_secret,
     .validate = validate_secret,
