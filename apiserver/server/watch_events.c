@@ -1,5 +1,6 @@
 /* What a watch writes: events in the form that its client wants. An event is encoded once for all
- * watchers of the same version, form and media type. */
+ * watchers of the same version, form and media type. Initial events are sent in batches, or
+ * without a copy if the client takes them as they are stored. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -186,7 +186,7 @@ void jsonpath_add_fields(struct json_fields *fields, const char *path)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
     size_t length = 0;
-    while (path[length] == '.' && length < PATH_BYTES_MAX) {
+    while (length < PATH_BYTES_MAX && path[length] == '.') {
         size_t name = strspn(path + length + 1, plain);
         if (!name || !strchr(".[", path[length + 1 + name]))
             break;

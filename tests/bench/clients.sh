@@ -25,7 +25,9 @@ start() { # name, lite or etcd
 start_kubernetes() { # the directory of etcd
     local PATH=$1:$PATH CP_APISERVER_PROGRAM=build/conformance/kubernetes/bin/kube-apiserver
     local CP_APISERVER_FLAGS=(--endpoint-reconciler-type=none --authorization-mode=Node --authorization-mode=RBAC)
-    start "$("$CP_APISERVER_PROGRAM" --version | cut -d. -f1,2) etcd $(etcd --version | sed -n 's/^etcd Version: \([0-9]*\.[0-9]*\).*/\1/p')" etcd
+    local etcd_version
+    etcd_version=$(etcd --version | sed -n 's/^etcd Version: \([0-9]*\.[0-9]*\).*/\1/p')
+    start "$("$CP_APISERVER_PROGRAM" --version | cut -d. -f1,2) etcd $etcd_version" etcd
 }
 
 start Skiff lite

@@ -40,8 +40,8 @@ def fill(server):
         server.send([post("/api/v1/namespaces", {"metadata": {"name": namespace}}),
                      post(f"/api/v1/namespaces/{namespace}/serviceaccounts", {"metadata": {"name": "default"}})])
     server.send([post("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", objects.pipeline_definition())])
-    server.send([post(PODS, objects.pod({"name": f"web-{i}", "labels": {**objects.LABELS, "shard": str(i % 10)}}, nodeName=f"node-{i % 10}"))
-                 for i in range(LISTED)])
+    server.send([post(PODS, objects.pod({"name": f"web-{i}", "labels": {**objects.LABELS, "shard": str(i % 10)}},
+                                        nodeName=f"node-{i % 10}")) for i in range(LISTED)])
     server.send([Request(f"{PODS}/web-{i}/status?fieldManager=kubelet", method="PATCH", body=objects.running_status(i), content_type=MERGE)
                  for i in range(LISTED)])
     server.send([apply(PIPELINES.format("read"), objects.pipeline(f"p-{i}")) for i in range(LISTED)])
@@ -62,7 +62,8 @@ def wire_field(message, wanted):
 
 def pod_in_protobuf(server):
     """A pod as a controller sends it. On the wire, a PodTemplateSpec has the fields of a Pod."""
-    template = {"metadata": {"name": "web"}, "template": {"metadata": {"generateName": "web-", "labels": objects.LABELS}, "spec": objects.pod_spec()}}
+    template = {"metadata": {"name": "web"},
+                "template": {"metadata": {"generateName": "web-", "labels": objects.LABELS}, "spec": objects.pod_spec()}}
     answer = server.fetch(post("/api/v1/namespaces/written/podtemplates?dryRun=All", template)._replace(accept=PROTOBUF))
     pod = wire_field(wire_field(answer[4:], 2), 2)
     return b"k8s\0\x0a\x09\x0a\x02v1\x12\x03Pod\x12" + bytes([len(pod) & 0x7f | 0x80, len(pod) >> 7]) + pod

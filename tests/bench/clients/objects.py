@@ -47,14 +47,15 @@ def record(**properties):
 
 
 def list_by_name(item):
-    return {"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"], "items": {**item, "required": ["name"]}}
+    return {"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"],
+            "items": {**item, "required": ["name"]}}
 
 
 def pipeline_definition():
     text = {"type": "string", "maxLength": 1000}
     step = record(name=text, image=text, retries={"type": "integer", "minimum": 0, "default": 3},
                   args={"type": "array", "items": text}, env=list_by_name(record(name=text, value=text)))
-    return {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "pipelines.example.com"}, "spec": {
+    return {"metadata": {"name": "pipelines.example.com"}, "spec": {
         "group": "example.com", "scope": "Namespaced", "names": {"plural": "pipelines", "kind": "Pipeline"}, "versions": [{
             "name": "v1", "served": True, "storage": True, "subresources": {"status": {}},
             "additionalPrinterColumns": [{"name": "Schedule", "type": "string", "jsonPath": ".spec.schedule"},

@@ -7,7 +7,8 @@ import pathlib
 import subprocess
 import time
 
-Request = collections.namedtuple("Request", "path accept gzip method body content_type", defaults=("application/json", False, "GET", None, "application/json"))
+Request = collections.namedtuple("Request", "path accept gzip method body content_type",
+                                 defaults=("application/json", False, "GET", None, "application/json"))
 
 
 def cpu_clock(pid):
@@ -27,8 +28,9 @@ class Server:
         return sum(time.clock_gettime(clock) for clock in self.clocks) * 1000
 
     def curl_options(self, request, output, body_file=None):
-        options = [f'url="{self.url}{request.path}"', "http2", "silent", "globoff", "no-buffer", f"request={request.method}", f"output={output}",
-                   f"cacert={self.pki}/ca.crt", f"cert={self.pki}/admin.crt", f"key={self.pki}/admin.key", f'header="Accept: {request.accept}"',
+        options = [f'url="{self.url}{request.path}"', "http2", "silent", "globoff", "no-buffer", f"request={request.method}",
+                   f"cacert={self.pki}/ca.crt", f"cert={self.pki}/admin.crt", f"key={self.pki}/admin.key",
+                   f"output={output}", f'header="Accept: {request.accept}"',
                    "user-agent=bench",  # curl would get indented JSON
                    r'write-out="%{http_code} %{http_version}\n"']
         if request.gzip:
@@ -50,7 +52,7 @@ class Server:
             answers += curl.stdout.readlines()
         used = self.cpu_ms() - began
         if len(answers) != len(requests) or any(answer not in ("200 2\n", "201 2\n") for answer in answers):
-            raise SystemExit(f"{self.name}: {requests[0].method} {requests[0].path}: status and HTTP version {collections.Counter(answers)}")
+            raise SystemExit(f"{self.name}: {requests[0].method} {requests[0].path}: status and version {collections.Counter(answers)}")
         return used / counted
 
     def fetch(self, request):

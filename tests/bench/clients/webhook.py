@@ -34,7 +34,9 @@ def start(pki):
     tls.load_cert_chain(f"{pki}/server.crt", f"{pki}/server.key")
     server.socket = tls.wrap_socket(server.socket, server_side=True)
     threading.Thread(target=server.serve_forever, daemon=True).start()
+    ca = base64.b64encode(pathlib.Path(pki, "ca.crt").read_bytes()).decode()
     return {"metadata": {"name": "label"}, "webhooks": [{
-        "name": "label.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"], "objectSelector": {"matchLabels": {"hooked": "yes"}},
-        "clientConfig": {"url": f"https://127.0.0.1:{server.server_port}/", "caBundle": base64.b64encode(pathlib.Path(pki, "ca.crt").read_bytes()).decode()},
+        "name": "label.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+        "objectSelector": {"matchLabels": {"hooked": "yes"}},
+        "clientConfig": {"url": f"https://127.0.0.1:{server.server_port}/", "caBundle": ca},
         "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "resources": ["pods"], "operations": ["CREATE"]}]}]}

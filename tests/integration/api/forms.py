@@ -1,6 +1,7 @@
 """forms.py URL PKI: see forms.sh."""
 import gzip
 import json
+import re
 import sys
 import zlib
 from api_checks import Api, check, check_equal, finish, named
@@ -14,6 +15,7 @@ FORMS = {
     "protobuf metadata": f"{PROTOBUF};as=PartialObjectMetadata;g=meta.k8s.io;v=v1",
     "Table": "application/json;as=Table;g=meta.k8s.io;v=v1",
 }
+INITIAL_EVENTS = "watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
 PODS = "/api/v1/namespaces/default/pods"
 EVENTS = ("/api/v1/namespaces/default/events", "/apis/events.k8s.io/v1/namespaces/default/events")
 # The cache packs more than 1,000 pods, and a response keeps at most 8 MB of its blocks unpacked.
@@ -48,7 +50,7 @@ def comparable(value):
     if "rows" in value:
         return comparable(value["rows"][0])
     if "cells" in value:
-        return {**value, "cells": [cell for cell in value["cells"] if not (isinstance(cell, str) and cell[:1].isdigit() and cell[-1] in "sm")]}
+        return {**value, "cells": [cell for cell in value["cells"] if not re.fullmatch(r"(\d+[sm])+", str(cell))]}
     return value if value.get("kind") == "PartialObjectMetadata" else {key: value[key] for key in value.keys() - {"kind", "apiVersion"}}
 
 
@@ -95,8 +97,8 @@ def check_reads(path, names):
         for compressed in (False, True):
             how = f"{path} as {form}{' with gzip' * compressed}"
             check(f"a list of {how} has what each GET has", list_items(path, accept, compressed) == wanted)
-            watch = Watch(f"{path}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true", accept, compressed)
-            check(f"the initial events of {how} have what each GET has", [watch.next() for _ in names] == [("ADDED", item) for item in wanted])
+            watch = Watch(f"{path}?{INITIAL_EVENTS}", accept, compressed)
+            check(f"the initial events of {how} have what each GET has", all(watch.next() == ("ADDED", item) for item in wanted))
             check_equal(f"a bookmark ends the initial events of {how}", "BOOKMARK", watch.next()[0])
             watch.response.close()
 
@@ -125,7 +127,8 @@ def check_shared_events(paths, name):
 pods, events = [f"web-{i:04}" for i in range(POD_COUNT)], [f"note-{i:03}" for i in range(20)]
 api.must("POST", "/api/v1/namespaces/default/serviceaccounts", named("default"))
 for name in pods:
-    api.must("POST", PODS, {"metadata": {"name": name, "annotations": {"text": FILLER}}, "spec": {"containers": [{"name": "web", "image": name}]}})
+    api.must("POST", PODS, {"metadata": {"name": name, "annotations": {"text": FILLER}},
+                            "spec": {"containers": [{"name": "web", "image": name}]}})
 for name in events:
     api.must("POST", EVENTS[0], {"metadata": {"name": name, "annotations": {"text": FILLER}}, "message": name,
                                  "involvedObject": {"kind": "Pod", "namespace": "default", "name": "web"}})
