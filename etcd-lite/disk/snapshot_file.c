@@ -10,11 +10,11 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-#include <zlib.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
+#include "etcd-lite/base/crc32.h"
 #include "etcd-lite/base/metrics.h"
 #include "etcd-lite/raft/consensus.h"
 
@@ -83,7 +83,7 @@ void snapshot_list_clear(struct snapshot_list *l)
 void snapshot_list_encode(const struct snapshot_list *l, struct buf *out)
 {
     struct list_header h = {.magic = LIST_MAGIC, .version = list_version(l), .count = (uint32_t)l->n};
-    h.crc = (uint32_t)crc32_z(0, (const Bytef *)l->files, l->n * sizeof(*l->files));
+    h.crc = crc32_zlib(0, l->files, l->n * sizeof(*l->files));
     buf_add(out, &h, sizeof(h));
     if (l->n)
         buf_add(out, l->files, l->n * sizeof(*l->files));
@@ -114,7 +114,7 @@ bool snapshot_list_decode(struct snapshot_list *l, const void *data, size_t len,
     const char *files = (const char *)data + sizeof(h);
     size_t bytes = (size_t)h.count * sizeof(struct snapshot_file);
     bool good = h.count > 0 && h.count <= SNAPSHOT_FILES_MAX && bytes == len - sizeof(h) &&
-                (uint32_t)crc32_z(0, (const Bytef *)files, bytes) == h.crc;
+                crc32_zlib(0, files, bytes) == h.crc;
     int64_t reached = 0;
     for (uint32_t i = 0; i < h.count && good; i++) {
         struct snapshot_file f;
@@ -321,8 +321,8 @@ bool snapshot_blocks_flush(struct snapshot_blocks *b, struct error **err)
     if (b->block.len == 0)
         return true;
     struct block_header h = {(uint32_t)b->block.len,
-                             (uint32_t)crc32_z(0, (const Bytef *)b->block.data, b->block.len)};
-    b->file.crc = (uint32_t)crc32(b->file.crc, (const Bytef *)&h, sizeof(h));
+                             crc32_zlib(0, b->block.data, b->block.len)};
+    b->file.crc = crc32_zlib(b->file.crc, &h, sizeof(h));
     bool ok = snapshot_out_add(b->out, &h, sizeof(h), err) &&
               snapshot_out_add(b->out, b->block.data, b->block.len, err);
     buf_clear(&b->block);
@@ -402,10 +402,10 @@ static bool read_block(struct reading *r, struct slot *s, uint64_t *left, uint32
         s->cap = h.len;
         s->data = mem_realloc(s->data, s->cap);
     }
-    if (!read_whole(r, s->data, h.len) || (uint32_t)crc32_z(0, s->data, h.len) != h.crc)
+    if (!read_whole(r, s->data, h.len) || crc32_zlib(0, s->data, h.len) != h.crc)
         return false;
     *left -= h.len;
-    *crc = (uint32_t)crc32(*crc, (const Bytef *)&h, sizeof(h));
+    *crc = crc32_zlib(*crc, &h, sizeof(h));
     s->len = h.len;
     r->bad = false;
     return true;

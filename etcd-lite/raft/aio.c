@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include <uv.h>
 #include "common/base/thread.h"
+#include "etcd-lite/base/crc32.h"
 #include "etcd-lite/base/no_fsync.h"
 #include "etcd-lite/base/reserve.h"
 
@@ -109,6 +110,12 @@ int __wrap_uv_fs_fsync(uv_loop_t *loop, uv_fs_t *req, uv_file file, uv_fs_cb cb)
 int __wrap_uv_fs_fdatasync(uv_loop_t *loop, uv_fs_t *req, uv_file file, uv_fs_cb cb)
 {
     return no_fsync_enabled() && !cb ? 0 : __real_uv_fs_fdatasync(loop, req, file, cb);
+}
+
+/* libraft sums each entry byte by byte, which takes as long as all its other work for a write. */
+unsigned __wrap_byteCrc32(const void *data, size_t len, unsigned crc)
+{
+    return crc32_raft(crc, data, len);
 }
 
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

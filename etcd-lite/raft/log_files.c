@@ -14,6 +14,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
+#include "etcd-lite/base/crc32.h"
 #include "etcd-lite/base/data_dir.h"
 
 #define SEGMENT_BYTES  (8 << 20) /* libraft's default */
@@ -29,24 +30,6 @@
 #define WRITE_BATCHES_MAX 8
 
 /* --- batches, as libraft writes them --- */
-static uint32_t crc_table[256];
-
-/* CRC-32 of the polynomial 0x04C11DB7, high bit first, begun with 0. */
-static uint32_t crc(const uint8_t *p, size_t n)
-{
-    if (!crc_table[1])
-        for (uint32_t i = 0; i < 256; i++) {
-            uint32_t c = i << 24;
-            for (int k = 0; k < 8; k++)
-                c = c << 1 ^ (c >> 31 ? 0x04C11DB7u : 0);
-            crc_table[i] = c;
-        }
-    uint32_t c = 0;
-    for (size_t i = 0; i < n; i++)
-        c = c << 8 ^ crc_table[(c >> 24 ^ p[i]) & 0xff];
-    return c;
-}
-
 static uint32_t u32(const uint8_t *p)
 {
     uint32_t v;
@@ -79,7 +62,7 @@ static size_t batch_size(const uint8_t *data, size_t len, size_t at)
             return 0;
     }
     size_t header = 8 + n * ENTRY_BYTES;
-    if (crc(p + 8, header) != u32(p) || crc(p + 8 + header, bytes) != u32(p + 4))
+    if (crc32_raft(0, p + 8, header) != u32(p) || crc32_raft(0, p + 8 + header, bytes) != u32(p + 4))
         return 0;
     return 8 + header + bytes;
 }

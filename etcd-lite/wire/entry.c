@@ -1,6 +1,6 @@
 #include "etcd-lite/wire/entry.h"
 #include <string.h>
-#include <zlib.h>
+#include "etcd-lite/base/crc32.h"
 
 /* Little-endian. crc covers all that follows it. size excludes the padding (libraft wants multiples
  * of 8). */
@@ -41,7 +41,7 @@ void entry_finish(struct buf *b)
 {
     uint32_t size = (uint32_t)b->len;
     memcpy(b->data + offsetof(struct header, size), &size, sizeof(size));
-    uint32_t crc = (uint32_t)crc32(0, (const Bytef *)b->data + CRC_FROM, (uInt)(b->len - CRC_FROM));
+    uint32_t crc = crc32_zlib(0, b->data + CRC_FROM, b->len - CRC_FROM);
     memcpy(b->data + offsetof(struct header, crc), &crc, sizeof(crc));
     static const char zeros[8];
     buf_add(b, zeros, (8 - b->len % 8) % 8);
@@ -64,7 +64,7 @@ bool entry_open(struct entry_reader *r, const void *data, size_t len)
     memcpy(&h, data, sizeof(h));
     if (h.magic != MAGIC || h.version != ENTRY_VERSION || h.size < sizeof(h) || h.size > len)
         return false;
-    if ((uint32_t)crc32(0, (const Bytef *)data + CRC_FROM, (uInt)(h.size - CRC_FROM)) != h.crc)
+    if (crc32_zlib(0, data + CRC_FROM, h.size - CRC_FROM) != h.crc)
         return false;
     *r = (struct entry_reader){{h.member, h.boot},
                                (const uint8_t *)data + sizeof(h),
