@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <stdint.h>
 #include <string.h>
+#include "common/base/base64_blocks.h"
 #include "common/base/buf.h"
 
 #define INVALID 0xff
@@ -45,6 +46,10 @@ void buf_add_base64(struct buf *b, const void *p, size_t n)
     const unsigned char *s = p;
     buf_reserve(b, (n + 2) / 3 * 4);
     char *o = b->data + b->len;
+    size_t blocks = base64_encode_blocks(s, n, o);
+    s += blocks * BASE64_BLOCK_BYTES;
+    n -= blocks * BASE64_BLOCK_BYTES;
+    o += blocks * BASE64_BLOCK_DIGITS;
     for (; n >= 3; n -= 3, s += 3, o += 4) {
         uint32_t v = (uint32_t)s[0] << 16 | (uint32_t)s[1] << 8 | s[2];
         memcpy(o, tables.pairs[v >> 12], 2);
@@ -74,6 +79,10 @@ bool buf_add_base64_decoded(struct buf *b, const char *text, size_t n)
     buf_reserve(b, n / 4 * 3 + 4);
     const unsigned char *s = (const unsigned char *)text;
     char *o = b->data + b->len;
+    size_t blocks = base64_decode_blocks(s, n, o);
+    s += blocks * BASE64_BLOCK_DIGITS;
+    n -= blocks * BASE64_BLOCK_DIGITS;
+    o += blocks * BASE64_BLOCK_BYTES;
     uint32_t seen = 0; /* of all bytes */
     for (; n >= 4; n -= 4, s += 4, o += 3) {
         uint32_t three = tables.bytes[0][s[0]] | tables.bytes[1][s[1]] | tables.bytes[2][s[2]] |

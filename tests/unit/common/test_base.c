@@ -61,6 +61,31 @@ START_TEST(base64_round_trips)
 }
 END_TEST
 
+/* Pieces of three bytes or four digits are too short for the vector instructions. */
+START_TEST(base64_of_long_text_equals_that_of_its_pieces)
+{
+    unsigned seed = 1;
+    for (size_t n = 0; n < 600; n++) {
+        cleanup_free unsigned char *bytes = mem_alloc(n);
+        cleanup_buf struct buf text = {0}, pieces = {0}, back = {0};
+        for (size_t i = 0; i < n; i++)
+            bytes[i] = (unsigned char)rand_r(&seed);
+        for (size_t i = 0; i < n; i += 3)
+            buf_add_base64(&pieces, bytes + i, n - i < 3 ? n - i : 3);
+        buf_add_base64(&text, bytes, n);
+        ck_assert_str_eq(buf_str(&text), buf_str(&pieces));
+        if (n >= 256) /* every byte value, as a digit or not */
+            text.data[rand_r(&seed) % 200] = (char)n;
+        bool valid = true;
+        buf_clear(&pieces);
+        for (size_t i = 0; i < text.len; i += 4)
+            valid &= buf_add_base64_decoded(&pieces, text.data + i, 4);
+        ck_assert_int_eq(buf_add_base64_decoded(&back, buf_str(&text), text.len), valid && pieces.len == n);
+        ck_assert(!back.len || (back.len == n && !memcmp(back.data, pieces.data, n)));
+    }
+}
+END_TEST
+
 START_TEST(numbers_and_uuids)
 {
     cleanup_buf struct buf b = {0};
@@ -160,6 +185,7 @@ int main(void)
     TCase *t = tcase_create("base");
     tcase_add_test(t, errors_carry_context);
     tcase_add_test(t, base64_round_trips);
+    tcase_add_test(t, base64_of_long_text_equals_that_of_its_pieces);
     tcase_add_test(t, numbers_and_uuids);
     tcase_add_test(t, urls_are_encoded);
     tcase_add_test(t, files_are_replaced_whole);
