@@ -199,7 +199,18 @@ static void merge_oldest_updaters(struct entries *m)
     drop_empty_and_sort(m);
 }
 
-void entries_write(struct entries *m, cJSON *object)
+static cJSON *fields_of(const struct entry *e, bool as_text)
+{
+    if (e->unparsed)
+        return cJSON_CreateRaw(e->unparsed);
+    if (!as_text)
+        return fieldset_to_json(e->set);
+    cleanup_buf struct buf text = {0};
+    fieldset_print(e->set, &text);
+    return cJSON_CreateRaw(text.data);
+}
+
+void entries_write(struct entries *m, cJSON *object, bool as_text)
 {
     drop_empty_and_sort(m);
     merge_oldest_updaters(m);
@@ -217,8 +228,7 @@ void entries_write(struct entries *m, cJSON *object)
         if (*e->time)
             json_map_set_str(out, "time", e->time);
         json_map_set_str(out, "fieldsType", "FieldsV1");
-        cJSON_AddItemToObject(
-            out, "fieldsV1", e->unparsed ? cJSON_CreateRaw(e->unparsed) : fieldset_to_json(e->set));
+        cJSON_AddItemToObject(out, "fieldsV1", fields_of(e, as_text));
         if (*e->subresource)
             json_map_set_str(out, "subresource", e->subresource);
         cJSON_AddItemToArray(list, out);

@@ -34,7 +34,7 @@ void entries_merge_duplicates(struct entries *m);
 void entry_parse(struct entry *e);
 void entry_set_time(struct entry *e, const char *time);
 /* Sets the object's managedFields. Drops the entries without fields, and merges the oldest Update
- * entries if there are too many. */
-void entries_write(struct entries *m, cJSON *object);
+ * entries if there are too many. as_text: see unparsed.h. */
+void entries_write(struct entries *m, cJSON *object, bool as_text);
 /* Whether two managedFields lists have the same entries, whatever their times and order. */
 bool entries_equal_but_for_times(const cJSON *a, const cJSON *b);

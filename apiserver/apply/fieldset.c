@@ -287,6 +287,24 @@ cJSON *fieldset_to_json(const struct fieldset *s)
     return out;
 }
 
+void fieldset_print(const struct fieldset *s, struct buf *out)
+{
+    if (!s->count) {
+        buf_add(out, "{}", 2);
+        return;
+    }
+    if (s->member)
+        buf_adds(out, "{\".\":{}");
+    for (size_t i = 0; i < s->count; i++) {
+        const struct fieldset *child = s->children[i];
+        buf_addc(out, i || s->member ? ',' : '{');
+        json_print_string(child->element, strlen(child->element), out);
+        buf_addc(out, ':');
+        fieldset_print(child, out);
+    }
+    buf_addc(out, '}');
+}
+
 static void add_readable(struct buf *b, const char *element)
 {
     if (element[0] == 'f') {

@@ -43,6 +43,8 @@ void fieldset_drop_at(struct fieldset *s, const char *dotted);
 /* NULL when it is not FieldsV1. */
 struct fieldset *fieldset_from_json(const cJSON *json);
 cJSON *fieldset_to_json(const struct fieldset *s);
+/* Appends the text of that tree, without building it. */
+void fieldset_print(const struct fieldset *s, struct buf *out);
 /* Calls visit with the path of each member as people read it: ".spec.containers[name="app"].image".
  */
 void fieldset_visit(const struct fieldset *s, void (*visit)(void *ctx, const char *path),

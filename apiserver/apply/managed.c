@@ -298,7 +298,7 @@ void managed_update(const struct schema_type *type, cJSON *object, const cJSON *
     if (old && !tracked)
         return;
     if ((!who->replicas || replicas_are_owned(&o)) && record_update(&o, who->name, old, object))
-        entries_write(&o.entries, object);
+        entries_write(&o.entries, object, !old && who->new_sets_as_text);
     else if (stored)
         json_set(object, "metadata.managedFields", json_dup(stored));
 }
@@ -566,7 +566,7 @@ cJSON *managed_apply(const struct schema_type *type, const cJSON *live, const cJ
     /* The write path keeps the stored time if nothing else changes. */
     record_time(own, who);
     keep_last_applied(merged, applied, who);
-    entries_write(&o.entries, merged);
+    entries_write(&o.entries, merged, !live && who->new_sets_as_text);
     cJSON *result = merged;
     merged = NULL;
     return result;

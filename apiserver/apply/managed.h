@@ -26,6 +26,7 @@ struct field_manager {
     const char *subresource; /* "" for the object itself */
     const char *unowned[2];  /* paths that this request cannot change, such as "status"; or NULL */
     const char *replicas;    /* the one path that the scale subresource writes; NULL for others */
+    bool new_sets_as_text;   /* a new object gets its field sets in the form of unparsed.h */
     struct kind_versions versions;
 };
 

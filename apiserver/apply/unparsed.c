@@ -1,7 +1,7 @@
 #include "apiserver/apply/unparsed.h"
 #include <pthread.h>
 #include <string.h>
-#include "common/json/json.h"
+#include "common/json/json_limits.h"
 
 static struct json_fields choice;
 static pthread_once_t choice_once = PTHREAD_ONCE_INIT;
@@ -27,4 +27,15 @@ void unparsed_sets_expand(const cJSON *object)
         cJSON *tree = json_parse(text->valuestring, strlen(text->valuestring), NULL);
         json_map_set(entry, "fieldsV1", tree ? tree : cJSON_CreateNull());
     }
+}
+
+bool unparsed_sets_check_limits(const cJSON *object, struct error **err)
+{
+    /* Text has more bytes than values, and a set is only a few levels deeper than its object. */
+    struct json_size size = {0};
+    json_size_add(&size, object, 0);
+    if (size.bytes <= JSON_TREE_VALUES_MAX && size.depth <= JSON_TREE_DEPTH_MAX / 2)
+        return true;
+    unparsed_sets_expand(object);
+    return json_check_limits(object, NULL, err);
 }

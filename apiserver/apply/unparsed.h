@@ -1,6 +1,6 @@
 /* The field sets in managedFields are two fifths of a pod's tree. A deletion changes none of them,
- * and a write to the status usually one. So these writes leave each fieldsV1 as text, in a
- * cJSON_Raw node, and code that looks inside one parses it first. */
+ * a write to the status usually one, and a create only prints them. So these writes keep each
+ * fieldsV1 as text, in a cJSON_Raw node, and code that looks inside one parses it first. */
 #pragma once
 #include "common/json/json_fields.h"
 
@@ -9,3 +9,5 @@ const struct json_fields *unparsed_sets_choice(void);
 /* Turns them into trees, in place. The object keeps its value, but must be this thread's own if it
  * has such text. Accepts NULL. */
 void unparsed_sets_expand(const cJSON *object);
+/* json_check_limits() for a new object, with its field sets counted as trees. */
+bool unparsed_sets_check_limits(const cJSON *object, struct error **err);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "apiserver/admission/admission.h"
 #include "apiserver/apply/managed.h"
+#include "apiserver/apply/unparsed.h"
 #include "apiserver/auth/rbac.h"
 #include "apiserver/object/defaults.h"
 #include "apiserver/write/gated_fields.h"
@@ -121,7 +122,7 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
         return false;
     }
     default_whole_object(w->r, object);
-    if (!json_check_limits(object, NULL, err) || !note_manager(w, object, err))
+    if (!unparsed_sets_check_limits(object, err) || !note_manager(w, object, err))
         return false;
     if (w->r->note_requestor)
         w->r->note_requestor(w, object);

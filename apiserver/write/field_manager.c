@@ -123,6 +123,7 @@ bool write_manager(struct write *w, struct field_manager *out, char buffer[MANAG
         .name = name,
         .api_version = api_version,
         .subresource = w->sub,
+        .new_sets_as_text = !w->dry_run, /* a dry run is answered from the tree */
         .versions = {w->r, find_type, converts ? convert_object : NULL, find_replicas}};
     set_unowned(w, out);
     if (!strcmp(w->sub, "scale"))
