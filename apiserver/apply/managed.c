@@ -175,12 +175,19 @@ static bool find_change(const struct ownership *o, const cJSON *before, const cJ
     return true;
 }
 
-/* False if the text has none of the set's top-level fields, such as "f:status". */
+/* False if no path of the set is in the text, because one of its names is nowhere in it. Names with
+ * characters that JSON or Go would escape are assumed to be there. */
 static bool may_overlap(const char *unparsed, const struct fieldset *s)
 {
-    for (size_t i = 0; s && i < s->count; i++)
-        if (strstr(unparsed, s->children[i]->element))
+    for (size_t i = 0; s && i < s->count; i++) {
+        const struct fieldset *child = s->children[i];
+        size_t len = strlen(child->element);
+        bool plain =
+            json_plain_length(child->element, len) == len && !strpbrk(child->element, "<>&");
+        if ((!plain || strstr(unparsed, child->element)) &&
+            (child->member || !child->count || may_overlap(unparsed, child)))
             return true;
+    }
     return false;
 }
 
