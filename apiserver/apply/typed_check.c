@@ -10,10 +10,12 @@
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
 
-/* A path is a chain on the stack; text is ".name" or "[name=\"c\"]". */
+/* A path is a chain on the stack. A step is a member's name, or else an item's text such as
+ * "[name=\"c\"]", or else an index. */
 struct place {
     const struct place *before;
-    const char *text;
+    const char *name, *text;
+    int index;
 };
 
 struct check {
@@ -29,7 +31,12 @@ static void add_place(const struct place *p, struct buf *b)
     if (!p)
         return;
     add_place(p->before, b);
-    buf_adds(b, p->text);
+    if (p->name)
+        buf_printf(b, ".%s", p->name);
+    else if (p->text)
+        buf_adds(b, p->text);
+    else
+        buf_printf(b, "[%d]", p->index);
 }
 
 static void report_mistake(struct check *c, const struct place *p, const char *what)
@@ -152,23 +159,30 @@ static char *item_text(const struct schema_field *f, const cJSON *item, char **w
         buf_addc(&b, '=');
         json_print(item, &b);
     } else {
-        cleanup_buf struct buf keys = {0};
         for (const char *k = f->list_keys; *k;) {
             size_t n = strcspn(k, ",");
             cleanup_free char *key = mem_strndup(k, n);
             k += n + (k[n] == ',');
-            buf_printf(&keys, "%s\"%s\"", keys.len ? " " : "", key);
             const cJSON *v = json_get(item, key);
-            const char *otherwise = typed_key_default(f->type, key);
+            const char *otherwise = v ? NULL : typed_key_default(f->type, key);
             if (!v && !otherwise)
                 continue;
-            buf_printf(&b, "%s%s=", b.len > 1 ? "," : "", key);
+            if (b.len > 1)
+                buf_addc(&b, ',');
+            buf_add(&b, key, n);
+            buf_addc(&b, '=');
             if (v)
                 add_key_value(v, &b);
             else
                 buf_adds(&b, otherwise);
         }
         if (b.len == 1) {
+            cleanup_buf struct buf keys = {0};
+            for (const char *k = f->list_keys; *k;) {
+                size_t n = strcspn(k, ",");
+                buf_printf(&keys, "%s\"%.*s\"", keys.len ? " " : "", (int)n, k);
+                k += n + (k[n] == ',');
+            }
             *why = mem_printf("associative list with keys has an element that omits all key fields [%s] "
                               "(and doesn't have default values for any key fields)",
                               buf_str(&keys));
@@ -191,20 +205,18 @@ static void check_list(struct check *c, const struct schema_field *f, const cJSO
     cJSON_ArrayForEach(item, v)
     {
         cleanup_free char *why = NULL;
-        cleanup_free char *text = keyed ? item_text(f, item, &why) : mem_printf("[%d]", i);
+        cleanup_free char *text = keyed ? item_text(f, item, &why) : NULL;
         i++;
-        if (!text) {
+        if (why) {
             cleanup_free char *what = mem_printf("element %d: %s", i - 1, why);
             report_mistake(c, p, what);
             return; /* as Kubernetes does */
         }
-        if (keyed && strmap_has(&seen, text)) {
+        if (keyed && !strmap_add(&seen, text)) {
             cleanup_free char *what = mem_printf("duplicate entries for key %s", text);
             report_mistake(c, p, what);
         }
-        if (keyed)
-            strmap_add(&seen, text);
-        check_value(c, f, item, &(const struct place){p, text});
+        check_value(c, f, item, &(const struct place){.before = p, .text = text, .index = i - 1});
     }
 }
 
@@ -229,10 +241,8 @@ static void check_field(struct check *c, const struct schema_field *f, const cJS
             report_wrong_type(c, p, "map", v);
             break;
         }
-        for (m = f->shape == SCHEMA_MAP ? v->child : NULL; m; m = m->next) {
-            cleanup_free char *text = mem_printf(".%s", m->string);
-            check_value(c, f, m, &(const struct place){p, text});
-        }
+        for (m = f->shape == SCHEMA_MAP ? v->child : NULL; m; m = m->next)
+            check_value(c, f, m, &(const struct place){.before = p, .name = m->string});
         break;
     }
 }
@@ -249,8 +259,7 @@ static void check_message(struct check *c, const struct schema_type *t, const cJ
     cJSON_ArrayForEach(m, v)
     {
         const struct schema_field *f = schema_field(t, m->string);
-        cleanup_free char *text = mem_printf(".%s", m->string);
-        const struct place at = {p, text};
+        const struct place at = {.before = p, .name = m->string};
         if (f && (!c->this_version || schema_field_exists(f)))
             check_field(c, f, m, &at);
         else if (t->flags & SCHEMA_IS_KIND && (!strcmp(m->string, "apiVersion") || !strcmp(m->string, "kind")))
