@@ -548,7 +548,8 @@ cJSON *managed_apply(const struct schema_type *type, const cJSON *live, const cJ
     drop_unwritable_fields(said, who);
     struct entry *own =
         entries_ensure(&o.entries, who->name, true, who->api_version, who->subresource);
-    fieldset_add(own->set, said);
+    if (earlier.count) /* until the end, only pruning reads the set */
+        fieldset_add(own->set, said);
     fieldset_field(own->set, "metadata")->member = true; /* it is never pruned as a whole */
 
     cleanup_json cJSON *merged = typed_merge(type, live, applied),
@@ -564,12 +565,15 @@ cJSON *managed_apply(const struct schema_type *type, const cJSON *live, const cJ
     cleanup_change struct change change = {0};
     if (live && !take_changes(&o, live, merged, &change, force ? NULL : &conflicts, err))
         return NULL;
-    take_seeming_changes(&o, live, applied, force ? NULL : &conflicts);
+    if (o.entries.count > 1) /* only others can lose fields */
+        take_seeming_changes(&o, live, applied, force ? NULL : &conflicts);
     allow_last_applied(&o, last, live, &conflicts);
     if (!conflicts_check(&conflicts, who->replicas ? SCALE_VERSION : NULL, err))
         return NULL;
     drop_identity_fields(said);
-    fieldset_add(own->set, said);
+    fieldset_free(own->set);
+    own->set = said;
+    said = NULL;
     /* The write path keeps the stored time if nothing else changes. */
     record_time(own, who);
     keep_last_applied(merged, applied, who);

@@ -103,13 +103,11 @@ static char *item_element(const struct view *v, const cJSON *item)
         json_print(item, &b);
         return buf_take(&b);
     }
-    char *names[8] = {0};
-    size_t n = 0;
-    for (const char *p = v->keys; *p && n < ARRAY_LEN(names);) {
-        size_t len = strcspn(p, ",");
-        names[n++] = mem_strndup(p, len);
-        p += len + (p[len] == ',');
-    }
+    cleanup_free char *copy = strchr(v->keys, ',') ? mem_strdup(v->keys) : NULL;
+    const char *names[8] = {v->keys};
+    size_t n = !copy && *v->keys;
+    for (char *rest = copy; rest && *rest && n < ARRAY_LEN(names);)
+        names[n++] = strsep(&rest, ",");
     array_sort(names, n, sizeof *names, text_compare);
     buf_adds(&b, "k:{");
     bool first = true;
@@ -127,7 +125,6 @@ static char *item_element(const struct view *v, const cJSON *item)
             else
                 buf_adds(&b, otherwise);
         }
-        free(names[i]);
     }
     buf_addc(&b, '}');
     return buf_take(&b);
@@ -188,8 +185,23 @@ static void parts_clear(struct parts *p)
 static int compare_parts(const void *a, const void *b)
 {
     const struct part *x = a, *y = b;
-    int order = strcmp(x->name, y->name);
+    int order = *x->name != *y->name ? (unsigned char)*x->name - (unsigned char)*y->name : strcmp(x->name, y->name);
     return order ? order : (x->position > y->position) - (x->position < y->position);
+}
+
+/* Most values have a few parts, for which calling qsort() costs more than sorting them. */
+static void parts_sort(struct parts *p)
+{
+    if (p->count > ARRAY_LEN(p->few)) {
+        array_sort(p->at, p->count, sizeof *p->at, compare_parts);
+        return;
+    }
+    for (size_t i = 1, k; i < p->count; i++) {
+        const struct part next = p->at[i];
+        for (k = i; k > 0 && compare_parts(&p->at[k - 1], &next) > 0; k--)
+            p->at[k] = p->at[k - 1];
+        p->at[k] = next;
+    }
 }
 
 /* A value that does not fit the view has no parts. with_zeros: a struct also has the absent fields that Go always writes. */
@@ -212,14 +224,14 @@ static void parts_read(struct parts *p, const struct view *v, const cJSON *value
         if (f->flags & SCHEMA_ALWAYS && !json_get(value, f->name))
             p->at[p->count++] = (struct part){f->name, zeros_value(f), 0};
     }
-    array_sort(p->at, p->count, sizeof *p->at, compare_parts);
+    parts_sort(p);
 }
 
 /* How many parts from index i on have this name. Only list items can have the same one. */
 static size_t parts_named(const struct parts *p, size_t i, const char *name)
 {
     size_t n = 0;
-    while (i + n < p->count && !strcmp(p->at[i + n].name, name))
+    while (i + n < p->count && (p->at[i + n].name == name || same_text(p->at[i + n].name, name)))
         n++;
     return n;
 }
@@ -250,6 +262,10 @@ static struct fieldset *child_named(struct fieldset *s, const struct view *v, co
 static void collect(struct view v, const cJSON *value, bool with_zeros, struct fieldset *out)
 {
     v = fit(v, value);
+    if (v.form == LEAF) {
+        out->member = true;
+        return;
+    }
     cleanup_parts struct parts parts;
     parts_read(&parts, &v, value, with_zeros);
     if (!parts.count)

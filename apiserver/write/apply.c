@@ -78,6 +78,21 @@ static bool check_version(const cJSON *applied, const struct schema_type *type, 
     return false;
 }
 
+/* Of a custom resource only the metadata is decoded here, so the copy refers to the rest. */
+static cJSON *copy_for_checks(const struct schema_type *type, const cJSON *applied)
+{
+    if (!schema_is_custom(type))
+        return json_dup(applied);
+    cJSON *copy = cJSON_CreateObject();
+    EACH (member, applied) {
+        if (is_kinds_own(member->string))
+            cJSON_AddItemToArray(copy, json_dup(member));
+        else
+            cJSON_AddItemReferenceToObject(copy, member->string, member);
+    }
+    return copy;
+}
+
 static cJSON *read_applied(struct write *w, const struct schema_type *type, struct error **err)
 {
     size_t len = 0;
@@ -109,7 +124,7 @@ static cJSON *read_applied(struct write *w, const struct schema_type *type, stru
         return NULL;
     /* Decoding drops false, 0, "" and null, which a manager can own. So a copy is checked, and the
      * configuration is merged as it was sent. */
-    cleanup_json cJSON *copy = json_dup(applied);
+    cleanup_json cJSON *copy = copy_for_checks(type, applied);
     if (!json_str(copy, "metadata.namespace") && w->r->namespaced)
         json_set_str(copy, "metadata.namespace", w->ns);
     if (!typed_check(type, copy, false, err))
