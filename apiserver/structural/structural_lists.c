@@ -19,11 +19,27 @@ static cJSON *keys_of(const cJSON *item, const cJSON *keys)
     return out;
 }
 
+/* The text of keys_of(). */
+static void print_keys(const cJSON *item, const cJSON *keys, struct buf *out)
+{
+    const cJSON *key = keys ? keys->child : NULL;
+    const cJSON *only = cJSON_IsString(key) && !key->next ? json_get(item, key->valuestring) : NULL;
+    if (only) { /* the usual case needs no copy */
+        buf_addc(out, '{');
+        json_print_string(only->string, strlen(only->string), out);
+        buf_addc(out, ':');
+        json_print_sorted(only, out);
+        buf_addc(out, '}');
+        return;
+    }
+    cleanup_json cJSON *own = keys_of(item, keys);
+    json_print_sorted(own, out);
+}
+
 static char *text_of_keys(const cJSON *item, const cJSON *keys)
 {
     struct buf b = {0};
-    cleanup_json cJSON *own = keys_of(item, keys);
-    json_print_sorted(own, &b);
+    print_keys(item, keys, &b);
     return buf_take(&b);
 }
 
@@ -62,16 +78,17 @@ static void check_unique(const cJSON *list, const cJSON *keys, const struct fiel
     cleanup_strmap struct strmap seen = {0};
     const cJSON *item;
     int i = 0;
+    cleanup_buf struct buf text = {0};
     cJSON_ArrayForEach (item, list) {
-        cleanup_json cJSON *own = keys ? keys_of(item, keys) : NULL;
-        cleanup_buf struct buf text = {0};
-        json_print_sorted(own ? own : item, &text);
-        intptr_t times = strmap_number(&seen, buf_str(&text), 0);
-        if (times == 1) {
+        buf_clear(&text);
+        if (keys)
+            print_keys(item, keys, &text);
+        else
+            json_print_sorted(item, &text);
+        if (strmap_count(&seen, buf_str(&text), 1) == 2) {
             cleanup_json cJSON *shown = json_parse(buf_str(&text), text.len, NULL);
             field_duplicate(e, PATH_INDEX(p, i), shown);
         }
-        strmap_at(&seen, buf_str(&text))->number = times + 1;
         i++;
     }
 }

@@ -58,16 +58,15 @@ static bool has_type(const char *is, const char *wanted)
 }
 
 /* The format of a schema's values, as far as it is one of the schema's type; "" for none. */
-static const char *format_of(const cJSON *schema)
+static const char *format_of(const cJSON *schema, const char *type)
 {
-    const char *format = json_map_str(schema, "format"), *type = type_of(schema);
-    if (!version_reached(36) && (!strcmp(type, "integer") || !strcmp(type, "number")))
+    const char *format = json_map_str(schema, "format");
+    if (!format || (!version_reached(36) && (!strcmp(type, "integer") || !strcmp(type, "number"))))
         return "";
-    bool known =
-        format && (!strcmp(type, "integer")  ? !strcmp(format, "int32") || !strcmp(format, "int64")
-                   : !strcmp(type, "number") ? !strcmp(format, "float") || !strcmp(format, "double")
-                   : !*type || !strcmp(type, "string") ? format_is_known(format)
-                                                       : false);
+    bool known = !strcmp(type, "integer")  ? !strcmp(format, "int32") || !strcmp(format, "int64")
+                 : !strcmp(type, "number") ? !strcmp(format, "float") || !strcmp(format, "double")
+                 : !*type || !strcmp(type, "string") ? format_is_known(format)
+                                                     : false;
     return known ? format : "";
 }
 
@@ -78,10 +77,10 @@ static void wrong_type(const char *wanted, const char *is, const struct field_pa
     field_type_invalid(e, p, is, "%s in body must be of type %s: \"%s\"", path, wanted, is);
 }
 
-static unsigned check_type(const cJSON *schema, const cJSON *v, const struct field_path *p,
-                           struct field_errors *e)
+static unsigned check_type(const cJSON *schema, const char *type, const char *format,
+                           const cJSON *v, const struct field_path *p, struct field_errors *e)
 {
-    const char *type = type_of(schema), *format = format_of(schema), *is = kind_of(v);
+    const char *is = kind_of(v);
     if (!*type && !*format)
         return 0;
     if (cJSON_IsNull(v)) {
@@ -133,10 +132,9 @@ static void check_string(struct validator *validator, const cJSON *schema, const
 }
 
 /* Zero or one: the format was looked at. */
-static unsigned check_format(struct validator *validator, const cJSON *schema, const cJSON *v,
+static unsigned check_format(struct validator *validator, const char *format, const cJSON *v,
                              const struct field_path *p, struct field_errors *e)
 {
-    const char *format = format_of(schema);
     if (!*format || !format_is_known(format))
         return 0;
     validator->budget -= FORMAT_STEPS + 2 * (int64_t)strlen(v->valuestring);
@@ -173,7 +171,7 @@ static void check_number(const cJSON *schema, const cJSON *v, const struct field
     bool above = structural_flag(schema, "exclusiveMinimum"),
          below = structural_flag(schema, "exclusiveMaximum");
     double n = v->valuedouble;
-    const char *format = format_of(schema);
+    const char *format = format_of(schema, type_of(schema));
     double least = !strcmp(format, "int32") ? INT32_MIN : -0x1p63,
            most = !strcmp(format, "int32") ? INT32_MAX : 0x1p63;
     if (version_reached(36) && !strcmp(type_of(schema), "integer") &&
@@ -426,16 +424,16 @@ static unsigned validate_value(struct validator *validator, const cJSON *schema,
         return 0;
     if (structural_unchanged(schema, v, old, &validator->members, &validator->budget))
         return 0; /* what was there before a schema became stricter may stay */
-    unsigned made = check_type(schema, v, p, e);
+    const char *type = type_of(schema), *format = format_of(schema, type);
+    unsigned made = check_type(schema, type, format, v, p, e);
     if (cJSON_IsNull(v)) {
         check_enum(validator, schema, v, p, e);
         return made;
     }
-    made +=
-        (*type_of(schema) || *format_of(schema)) + 1 + check_combined(validator, schema, v, p, e);
+    made += (*type || *format) + 1 + check_combined(validator, schema, v, p, e);
     if (cJSON_IsString(v)) {
         check_string(validator, schema, v, p, e);
-        made += 1 + check_format(validator, schema, v, p, e);
+        made += 1 + check_format(validator, format, v, p, e);
     } else if (cJSON_IsNumber(v)) {
         check_number(schema, v, p, e);
         made += 2;
