@@ -503,10 +503,10 @@ static bool print_and_seal(const struct cache *c, const char *key, const cJSON *
     return encryption_seal(c->name, key, sealed, err);
 }
 
-/* A custom resource's selectable fields may be others by the time the watch tells of the object. */
+/* The caches of custom resources hold no selectable fields: they may change with the definition. */
 static void note_written(struct storage *s, const struct resource *r, struct stored *object)
 {
-    if (!schema_is_custom(r->type))
+    if (!schema_is_custom(r->type) || !resource_stored(r)->field_selectors)
         sync_note_written(s, object);
 }
 
