@@ -8,6 +8,7 @@
 
 #include "apiserver/schema/decode.h"
 #include "common/base/buf.h"
+#include "common/json/json_arena.h"
 #include "common/json/json_limits.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -106,8 +107,16 @@ static char *text_of(const struct wire *w)
 
 static cJSON *string_of(const struct wire *w)
 {
-    cleanup_free char *s = text_of(w);
-    return cJSON_CreateString(s);
+    size_t len = (size_t)(w->end - w->at);
+    if (memchr(w->at, 0, len)) {
+        cleanup_free char *s = text_of(w);
+        return cJSON_CreateString(s);
+    }
+    cJSON *string = cJSON_CreateNull();
+    json_set_type(string, cJSON_String);
+    string->valuestring = memcpy(json_arena_alloc(len + 1), w->at, len);
+    string->valuestring[len] = '\0';
+    return string;
 }
 
 /* --- values that are messages on the wire and plain in JSON --- */
@@ -361,10 +370,12 @@ static void decode_field(cJSON *object, const struct schema_field *f, struct rec
         decode_map_entry(object, f, r, depth, bad);
         return;
     }
-    cJSON *v = decode_value(f, r, depth, bad);
     /* Go's messages write zeros where its JSON leaves them out; a required number stays there. */
     bool stays = f->flags & SCHEMA_KEEP_ZERO || is_boxed(f) ||
                  (f->flags & SCHEMA_REQUIRED && f->value != SCHEMA_STRING);
+    if (!stays && f->value == SCHEMA_STRING && r->type == 2 && r->bytes.at == r->bytes.end)
+        return; /* the commonest of them is not even built */
+    cJSON *v = decode_value(f, r, depth, bad);
     if (v && is_zero(v) && !stays) {
         cJSON_Delete(v);
         v = NULL;

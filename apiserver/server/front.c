@@ -9,8 +9,8 @@
 #include "apiserver/object/random.h"
 #include "apiserver/openapi/serve.h"
 #include "apiserver/outbound/outbound.h"
+#include "apiserver/request/body.h"
 #include "apiserver/request/query.h"
-#include "apiserver/schema/protobuf.h"
 #include "apiserver/server/faulty_request.h"
 #include "apiserver/server/flow_route.h"
 #include "apiserver/server/nat_route.h"
@@ -143,23 +143,6 @@ void request_to_long_worker(struct server_request *q, void (*fn)(struct server_r
 
 /* --- where it goes --- */
 
-/* Whoever reads the body reads JSON. */
-static bool translate_body(struct api_request *req, struct error **err)
-{
-    const char *type = httpd_header(req->http, "Content-Type");
-    size_t len;
-    const char *body = httpd_body(req->http, &len);
-    if (!len || !type || strncmp(type, PROTOBUF_MEDIA_TYPE, strlen(PROTOBUF_MEDIA_TYPE)) != 0)
-        return true;
-    cleanup_json cJSON *object = protobuf_decode(body, len, err);
-    if (!object || !json_check_limits(object, NULL, err))
-        return false;
-    char *text = json_text(object);
-    httpd_replace_body(req->http, text, strlen(text), "application/json");
-    req->sent_protobuf = true;
-    return true;
-}
-
 /* Refuses JSON with too many values before anybody builds its tree. YAML is checked as it is read.
  */
 static bool check_value_count(const struct api_request *req, struct error **err)
@@ -184,8 +167,11 @@ static void run_handler(struct server_request *q)
         reply_error_done(q, bad); /* it has waited for a worker all the time */
         return;
     }
-    if (!api_is_opaque(&q->pub) &&
-        (!translate_body(&q->pub, &bad) || !check_value_count(&q->pub, &bad))) {
+    json_arena_enter();
+    bool readable = api_is_opaque(&q->pub) ||
+                    (api_convert_body(&q->pub, q->audit, &bad) && check_value_count(&q->pub, &bad));
+    json_arena_leave();
+    if (!readable) {
         reply_error_done(q, bad);
         return;
     }
@@ -195,6 +181,7 @@ static void run_handler(struct server_request *q)
     write_spans_set_request(&q->pub);
     json_arena_enter();
     write_handle(&q->pub);
+    json_cleanup(&q->pub.decoded_body);
     json_arena_leave();
     write_spans_set_request(NULL);
     outbound_set_traceparent(NULL);

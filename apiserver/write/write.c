@@ -53,16 +53,22 @@ bool write_judge_yaml(struct write *w, const struct buf *duplicates, const char 
     return true;
 }
 
-/* A body in protobuf has become JSON before it comes here; an empty one has not. */
+/* A body in protobuf has become JSON or a tree before it comes here; an empty one has not. */
 static cJSON *decode_body(struct write *w, const struct schema_type *type, struct error **err)
 {
+    cJSON *object = w->req->decoded_body;
+    w->req->decoded_body = NULL;
+    if (object) {
+        if (!schema_decode_object(type, object, w->field_validation, api_warn_fn, w->req, err))
+            json_cleanup(&object);
+        return object;
+    }
     const char *content_type = httpd_header(w->req->http, "Content-Type");
     size_t len = 0;
     const char *body = httpd_body(w->req->http, &len);
     if (!len || !content_type || !*content_type ||
         is_media_type(content_type, "application/json") || is_media_type(content_type, "*/*"))
         return schema_decode_body(type, body, len, w->field_validation, api_warn_fn, w->req, err);
-    cJSON *object = NULL;
     cleanup_buf struct buf duplicates = {0};
     if (is_media_type(content_type, "application/yaml"))
         object = write_parse_yaml(body, len, &duplicates, err);

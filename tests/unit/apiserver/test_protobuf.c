@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apiserver/request/body.h"
 #include "apiserver/schema/protobuf.h"
 #include "common/base/buf.h"
 #include "common/json/json.h"
@@ -231,6 +232,12 @@ static bool decodes(const char *body, size_t len)
     cleanup_json cJSON *object = protobuf_decode(body, len, &err);
     if (object ? err || !json_get(object, "kind") : !err || err->code != 400)
         ck_abort_msg("neither an object nor a 400 error: %s", error_message(err));
+    if (object && api_body_survives_printing(object)) { /* then handlers get it without its text */
+        cleanup_free char *printed = json_text(object);
+        cleanup_json cJSON *parsed = json_parse(printed, strlen(printed), NULL);
+        if (!json_equal(object, parsed))
+            ck_abort_msg("the tree differs from its text: %s", printed);
+    }
     return object != NULL;
 }
 
