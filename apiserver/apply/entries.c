@@ -9,6 +9,7 @@
 
 /* Kubernetes keeps this many Update entries, and merges older ones into one for each version. */
 enum { UPDATERS_MAX = 10 };
+enum { USUAL_TEXT_BYTES = 8 << 10 }; /* most sets are printed without moving their buffer */
 #define ANCIENT "ancient-changes"
 
 static void entry_clear(struct entry *e)
@@ -206,6 +207,7 @@ static cJSON *fields_of(const struct entry *e, bool as_text)
     if (!as_text)
         return fieldset_to_json(e->set);
     cleanup_buf struct buf text = {0};
+    buf_reserve(&text, USUAL_TEXT_BYTES);
     fieldset_print(e->set, &text);
     return cJSON_CreateRaw(text.data);
 }

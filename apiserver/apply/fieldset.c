@@ -289,19 +289,19 @@ cJSON *fieldset_to_json(const struct fieldset *s)
 
 void fieldset_print(const struct fieldset *s, struct buf *out)
 {
-    if (!s->count) {
-        buf_add(out, "{}", 2);
-        return;
-    }
-    if (s->member)
-        buf_adds(out, "{\".\":{}");
+    buf_addc(out, '{');
+    if (s->member && s->count)
+        buf_adds(out, "\".\":{},");
     for (size_t i = 0; i < s->count; i++) {
         const struct fieldset *child = s->children[i];
-        buf_addc(out, i || s->member ? ',' : '{');
         json_print_string(child->element, strlen(child->element), out);
-        buf_addc(out, ':');
-        fieldset_print(child, out);
+        buf_add(out, ":{},", child->count ? 1 : 4); /* most are leaves */
+        if (child->count) {
+            fieldset_print(child, out);
+            buf_addc(out, ',');
+        }
     }
+    out->len -= s->count > 0; /* the last comma */
     buf_addc(out, '}');
 }
 

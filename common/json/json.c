@@ -299,8 +299,7 @@ size_t json_plain_length(const char *text, size_t len)
         if (special)
             return n + (size_t)__builtin_ctzll(special) / 8;
     }
-    while (n < len && (unsigned char)text[n] >= ' ' && (unsigned char)text[n] < 0x80 && text[n] != '"' &&
-           text[n] != '\\')
+    while (n < len && (signed char)text[n] >= ' ' && text[n] != '"' && text[n] != '\\')
         n++;
     return n;
 }
@@ -309,9 +308,18 @@ void json_print_string(const char *text, size_t len, struct buf *b)
 {
     const unsigned char *s = (const unsigned char *)text;
     buf_reserve(b, len + 2);
-    buf_addc(b, '"');
-    size_t plain = 0; /* start of the run that can be copied as it is */
-    for (size_t i = 0; (i += json_plain_length(text + i, len - i)) < len;) {
+    size_t i = json_plain_length(text, len);
+    char *end = b->data + b->len;
+    *end++ = '"';
+    end = i ? mempcpy(end, text, i) : end;
+    if (i == len)
+        *end++ = '"';
+    *end = '\0';
+    b->len = (size_t)(end - b->data);
+    if (i == len)
+        return;
+    size_t plain = i; /* start of the run that can be copied as it is */
+    while ((i += json_plain_length(text + i, len - i)) < len) {
         unsigned char c = s[i];
         size_t sequence = json_utf8_length(text + i, len - i);
         if (sequence > 1) {
