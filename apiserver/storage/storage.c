@@ -24,6 +24,7 @@
 #include "common/base/timefmt.h"
 
 #define WRITE_TIMEOUT_MS 15000 /* outlasts an election; then the worker is freed and the client retries */
+#define USUAL_VALUE_BYTES (16 << 10) /* most objects are printed without moving their buffer */
 
 /* --- start and stop --- */
 
@@ -494,15 +495,6 @@ static struct stored *open_current(const struct cache *c, const struct resource 
     return s;
 }
 
-/* An object's text, and the bytes that go to the store for it. */
-static bool print_and_seal(const struct cache *c, const char *key, const cJSON *object,
-                           struct buf *text, struct buf *sealed, struct error **err)
-{
-    stored_print(object, text);
-    buf_add(sealed, text->data, text->len);
-    return encryption_seal(c->name, key, sealed, err);
-}
-
 /* The caches of custom resources hold no selectable fields: they may change with the definition. */
 static void note_written(struct storage *s, const struct resource *r, struct stored *object)
 {
@@ -533,11 +525,15 @@ struct stored *storage_create(struct storage *s, const struct resource *r, const
         c, r->namespaced ? json_str(object, "metadata.namespace") : NULL, name_of(object));
     cleanup_json cJSON *copy = NULL;
     object = empty_fields_view_stored(resource_stored(r)->type, object, &copy);
-    cleanup_buf struct buf value = {0}, sealed = {0};
-    if (!print_and_seal(c, key, object, &value, &sealed, err))
+    cleanup_buf struct buf value = {0};
+    buf_reserve(&value, USUAL_VALUE_BYTES);
+    stored_print(object, &value);
+    /* Made before the wait, so that it is noted before the watch reports the write. */
+    cleanup_stored struct stored *draft = as_stored(r, key, 0, &value, object, err);
+    if (!draft || !encryption_seal(c->name, key, &value, err))
         return NULL;
     struct change change = {.key = key,
-                            .value = &sealed,
+                            .value = &value,
                             .ttl = ttl_of(c),
                             .witness = witness,
                             .claims = claims,
@@ -547,7 +543,7 @@ struct stored *storage_create(struct storage *s, const struct resource *r, const
     struct stored *made = NULL;
     switch (commit(s, &change, &revision, &now, err)) {
     case COMMIT_DONE:
-        made = as_stored(r, key, revision, &value, object, err);
+        made = stored_at_revision(draft, revision);
         note_written(s, r, made);
         notify_observer(&change, r, NULL, made, revision);
         break;
