@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "common/json/json.h"
 
+#define ENFORCE    "enforce-mountable-secrets"
 #define NOT_LISTED "is not allowed because service account %s does not reference that "
 
 struct references {
@@ -105,12 +106,14 @@ static char *check_pod(struct admission_request *a)
     cleanup_error struct error *failure = NULL;
     cleanup_stored struct stored *stored =
         storage_seen(a->storage, resource_find("", "v1", "serviceaccounts"), a->ns, name, &failure);
+    if (stored && !strstr(stored->json, ENFORCE))
+        return NULL;
     cleanup_json cJSON *account = stored ? json_parse(stored->json, stored->len, &failure) : NULL;
     if (!account)
         return mem_printf("error looking up service account %s/%s: %s", a->ns, name,
                           error_message(failure));
-    const char *enforce = json_map_str(json_path(account, "metadata.annotations"),
-                                       "kubernetes.io/enforce-mountable-secrets");
+    const char *enforce =
+        json_map_str(json_path(account, "metadata.annotations"), "kubernetes.io/" ENFORCE);
     if (!enforce || !one_of(enforce, "1,t,T,true,True,TRUE"))
         return NULL;
     struct account allowed = {.name = name};
