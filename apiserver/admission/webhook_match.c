@@ -16,8 +16,11 @@ bool webhook_matches(const struct webhook *h, struct admission_request *a,
         return false;
     if (!*shown)
         return true;
-    unparsed_sets_expand(a->object);
-    unparsed_sets_expand(a->old);
+    /* A new object that is only printed for the webhook can keep its field sets as text. */
+    if (a->old || *shown != a->r || h->conditions.count || h->reinvoked) {
+        unparsed_sets_expand(a->object);
+        unparsed_sets_expand(a->old);
+    }
     if (!h->conditions.count)
         return true;
     cleanup_evaluation struct evaluation e = {.a = a};

@@ -7,9 +7,11 @@
 #include "apiserver/admission/builtin.h"
 #include "apiserver/admission/webhook.h"
 #include "apiserver/apply/empty_fields.h"
+#include "apiserver/apply/unparsed.h"
 #include "apiserver/patch/patch.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 
 /* What is remembered from the first time that the chain runs to the second. */
 struct webhook_rounds {
@@ -50,6 +52,12 @@ static void note_change(struct webhook_rounds *r)
 
 /* --- patches --- */
 
+static bool may_reach_field_sets(const char *pointer)
+{
+    return pointer && (*pointer != '/' || strstr(pointer, "managedFields") ||
+                       one_of(pointer, "/,/metadata,/metadata/"));
+}
+
 static bool take_patch(struct admission_request *a, const struct webhook_question *q,
                        const cJSON *patch, bool *changed, struct error **err)
 {
@@ -62,6 +70,10 @@ static bool take_patch(struct admission_request *a, const struct webhook_questio
             q->hook->name);
         return false;
     }
+    EACH (operation, patch)
+        if (may_reach_field_sets(json_map_str(operation, "path")) ||
+            may_reach_field_sets(json_map_str(operation, "from")))
+            unparsed_sets_expand(a->object);
     cleanup_json cJSON *copy = NULL;
     const cJSON *sent = empty_fields_view(view_type(a, q->shown), q->object, &copy);
     cleanup_json cJSON *object = json_patch_explained(sent, patch, err);

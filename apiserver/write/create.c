@@ -134,7 +134,7 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
         return false;
     if (!schema_is_custom(w->r->type)) /* whose dropped status gets its default when it is read */
         default_whole_object(w->r, object);
-    if ((a->changed && !json_check_limits(object, NULL, err)) ||
+    if ((a->changed && !unparsed_sets_check_limits(object, err)) ||
         !write_validate(w->req, w->r, object, NULL, "", err) ||
         !rbac_check_escalation(w->req, object, NULL, err))
         return false;
