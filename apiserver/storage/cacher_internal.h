@@ -48,6 +48,7 @@ struct cache {
     uint64_t revision; /* of the last change of this resource */
     struct remembered remembered[REMEMBER_MAX];
     unsigned idle_rounds;
+    _Atomic uint64_t last_created; /* the revision of this apiserver's latest create */
     bool is_on_demand; /* constant */
     bool custom;
     /* Only then (added.c); guarded by storage->custom_mutex. */

@@ -190,6 +190,16 @@ struct stored *storage_seen(struct storage *s, const struct resource *r, const c
     return o || !c ? o : storage_get(s, r, ns, name, err);
 }
 
+bool storage_seems_absent(struct storage *s, const struct resource *r, const char *ns,
+                          const char *name)
+{
+    struct cache *c = storage_cache(s, r);
+    if (!c || c->loading || c->last_created > storage_revision(s) || !cache_readable(c, ns, name, NULL))
+        return false;
+    cleanup_stored struct stored *o = cache_get(c, ns, name);
+    return !o;
+}
+
 bool storage_list_packed(struct storage *s, const struct resource *r, const char *ns,
                          struct stored ***items, size_t *count, uint64_t *revision, struct error **err)
 {
@@ -543,6 +553,7 @@ struct stored *storage_create(struct storage *s, const struct resource *r, const
     struct stored *made = NULL;
     switch (commit(s, &change, &revision, &now, err)) {
     case COMMIT_DONE:
+        c->last_created = revision;
         made = stored_at_revision(draft, revision);
         note_written(s, r, made);
         notify_observer(&change, r, NULL, made, revision);

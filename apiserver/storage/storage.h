@@ -31,6 +31,10 @@ struct stored *storage_get(struct storage *s, const struct resource *r, const ch
  * missing); a consistent read when it has nothing. */
 struct stored *storage_seen(struct storage *s, const struct resource *r, const char *ns,
                             const char *name, struct error **err);
+/* Whether the cache lacks the object, although it has seen what this apiserver created. Only a
+ * hint: another apiserver may just have created it. */
+bool storage_seems_absent(struct storage *s, const struct resource *r, const char *ns,
+                          const char *name);
 /* 409 AlreadyExists when present; 409 Conflict with reason "ClaimTaken" when a claim is taken, or
  * with reason "WitnessChanged" when `witness` (an object that this one depends on; may be NULL) is
  * no longer what was seen: the store looks at it in the same transaction. Nothing was written then.

@@ -144,24 +144,48 @@ static cJSON *read_applied(struct write *w, const struct schema_type *type, stru
     return out;
 }
 
-static void create_applied(struct write *w, const struct application *a)
+static enum create_result create_applied(struct write *w, const struct application *a,
+                                         struct error **err)
 {
-    cleanup_error struct error *err = NULL;
-    cJSON *object = NULL;
+    cleanup_json cJSON *object = NULL;
     const char *uid = json_str_or(a->applied, "metadata.uid", "");
     if (*uid) {
         cleanup_free char *why = mem_printf(
             "uid mismatch: the provided object specified uid %s, and no existing object was found",
             uid);
-        api_error_conflict(&err, w->r, w->name, why);
-    } else if (meta_check_name(w, a->applied, &err) && write_may_create(w, &err)) {
-        object = merge_applied(w, NULL, a->applied, a->who, a->force, &err);
+        api_error_conflict(err, w->r, w->name, why);
+    } else if (meta_check_name(w, a->applied, err) && write_may_create(w, err)) {
+        object = merge_applied(w, NULL, a->applied, a->who, a->force, err);
     }
-    if (object) {
-        write_create_object(w, object);
-    } else {
-        api_reply_error(w->req, err);
+    return object ? write_try_create(w, object, err) : CREATE_REFUSED;
+}
+
+/* An update starts from the cached object, and so a create may start from its absence: the store's
+ * transaction checks both. Only a refusal needs a consistent read. Returns false, without an
+ * answer, if the apply must run as an update. */
+static bool create_if_absent(struct write *w, const struct application *a)
+{
+    struct api_request *req = w->req;
+    if (*w->sub || w->dry_run || !storage_seems_absent(req->storage, w->stored, w->ns, w->name))
+        return false;
+    cleanup_json cJSON *warnings = json_dup(req->warnings), *annotations = json_dup(req->annotations);
+    size_t warnings_length = req->warnings_length;
+    cleanup_error struct error *err = NULL, *unread = NULL;
+    enum create_result result = create_applied(w, a, &err);
+    if (result == CREATE_REFUSED)
+        stored_unref(storage_get(req->storage, w->stored, w->ns, w->name, &unread));
+    if (result != CREATE_REFUSED || error_is(unread, "NotFound")) {
+        if (result != CREATE_ANSWERED)
+            api_reply_error(req, err);
+        return true;
     }
+    /* What was said about the create is not true of the update. */
+    json_cleanup(&req->warnings);
+    json_cleanup(&req->annotations);
+    req->warnings = json_dup(warnings);
+    req->annotations = json_dup(annotations);
+    req->warnings_length = warnings_length;
+    return false;
 }
 
 void write_apply(struct write *w, const struct object_view *view)
@@ -190,6 +214,8 @@ void write_apply(struct write *w, const struct object_view *view)
     w->configuration = applied;
     struct application a = {
         .applied = applied, .who = &who, .force = query_bool(w->req->http, "force")};
+    if (create_if_absent(w, &a))
+        return;
     struct update u = {.w = w,
                        .make = make_applied,
                        .userdata = &a,
@@ -197,9 +223,10 @@ void write_apply(struct write *w, const struct object_view *view)
                        .applies = true,
                        .view = view};
     cleanup_stored struct stored *s = update_run(&u, &err);
-    if (err && err->code == 404 && !*w->sub && !strcmp(err->reason, "NotFound"))
-        create_applied(w, &a);
-    else
+    cleanup_error struct error *refusal = NULL;
+    if (!err || err->code != 404 || *w->sub || strcmp(err->reason, "NotFound") != 0)
         update_reply(&u, s, err);
+    else if (create_applied(w, &a, &refusal) != CREATE_ANSWERED)
+        api_reply_error(w->req, refusal);
     update_clear(&u);
 }

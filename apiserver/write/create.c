@@ -142,46 +142,43 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
     return admission_validate(a, err);
 }
 
-static void create_object(struct write *w, cJSON *object)
+enum create_result write_try_create(struct write *w, cJSON *object, struct error **err)
 {
-    cleanup_error struct error *err = NULL;
     cleanup_admission struct admission_request a;
     write_admission(w, ADMISSION_CREATE, NULL, object, NULL, &a);
     const char *base = json_str_or(object, "metadata.generateName", "");
     cleanup_free char *generate =
         *base && !*json_str_or(object, "metadata.name", "") ? mem_strdup(base) : NULL;
-    if (!admit_and_validate(w, &a, generate, &err)) {
-        api_reply_error(w->req, err);
-        return;
-    }
+    if (!admit_and_validate(w, &a, generate, err))
+        return CREATE_REFUSED;
     if (w->dry_run) {
         reply_dry_run(w, object);
-        return;
+        return CREATE_ANSWERED;
     }
     for (int attempt = 1;; attempt++) {
-        error_cleanup(&err);
-        err = NULL;
-        cleanup_stored struct stored *s = store_in_namespace(w, &a, &err);
+        error_cleanup(err);
+        cleanup_stored struct stored *s = store_in_namespace(w, &a, err);
         if (s) {
             write_reply_stored(w, 201, s);
-            return;
+            return CREATE_ANSWERED;
         }
-        if (!generate || !error_is(err, "AlreadyExists") || attempt == NAME_ATTEMPTS)
+        if (!generate || !error_is(*err, "AlreadyExists") || attempt == NAME_ATTEMPTS)
             break;
         generate_name(object, generate);
         default_whole_object(w->r, object); /* a label may carry the name */
     }
-    if (w->r != w->stored && error_is(err, "AlreadyExists")) {
-        error_cleanup(&err);
-        err = NULL;
-        api_error_already_exists(&err, w->r, json_str_or(object, "metadata.name", ""));
+    if (w->r != w->stored && error_is(*err, "AlreadyExists")) {
+        error_cleanup(err);
+        api_error_already_exists(err, w->r, json_str_or(object, "metadata.name", ""));
     }
-    api_reply_error(w->req, err);
+    return (*err)->code >= 500 ? CREATE_FAILED : CREATE_REFUSED;
 }
 
 void write_create_object(struct write *w, cJSON *object)
 {
-    create_object(w, object);
+    cleanup_error struct error *err = NULL;
+    if (write_try_create(w, object, &err) != CREATE_ANSWERED)
+        api_reply_error(w->req, err);
     cJSON_Delete(object);
 }
 

@@ -71,6 +71,13 @@ void meta_bump_generation(const struct resource *r, cJSON *object, const cJSON *
 void write_create(struct write *w);
 /* Creates `object` (taken). Answers. */
 void write_create_object(struct write *w, cJSON *object);
+enum create_result {
+    CREATE_ANSWERED,
+    CREATE_REFUSED, /* nothing was stored */
+    CREATE_FAILED,  /* in the store, which may have taken the object */
+};
+/* The same, but the caller keeps the object and answers an error. `err` must not be NULL. */
+enum create_result write_try_create(struct write *w, cJSON *object, struct error **err);
 
 /* --- update.c --- */
 void write_update(struct write *w);

@@ -213,6 +213,18 @@ START_TEST(test_reads_see_what_others_wrote)
 }
 END_TEST
 
+START_TEST(test_own_creates_never_seem_absent)
+{
+    for (int i = 0; i < 50; i++) {
+        cleanup_free char *name = mem_printf("own-%d", i);
+        ck_assert(storage_catch_up(storage, NULL));
+        ck_assert(storage_seems_absent(storage, configmaps, "default", name));
+        stored_unref(create(name, "1", NULL));
+        ck_assert(!storage_seems_absent(storage, configmaps, "default", name));
+    }
+}
+END_TEST
+
 START_TEST(test_claims)
 {
     cleanup_error struct error *err = NULL, *taken = NULL;
@@ -594,6 +606,7 @@ int main(void)
     tcase_add_test(t, test_update);
     tcase_add_test(t, test_no_update_is_lost);
     tcase_add_test(t, test_reads_see_what_others_wrote);
+    tcase_add_test(t, test_own_creates_never_seem_absent);
     tcase_add_test(t, test_claims);
     tcase_add_test(t, test_witness);
     tcase_add_test(t, test_the_store_is_killed_and_returns);
