@@ -79,8 +79,8 @@ struct api_request {
     const struct resource
         *resource; /* of info.group/version/resource, held; NULL for other paths */
     const struct subresource *subresource; /* NULL when none */
-    struct api_user user; /* set by auth_authenticate (strings malloc'd; freed by the core) */
-    bool sent_protobuf;   /* the body has been converted from it */
+    struct api_user user;       /* set by auth_authenticate (strings malloc'd; freed by the core) */
+    bool sent_protobuf;         /* the body has been converted from it */
     struct cJSON *decoded_body; /* NULL, or what write_decode() takes in its place (body.h) */
     struct api_accept accept;
     struct cJSON *warnings;    /* array of strings, or NULL */

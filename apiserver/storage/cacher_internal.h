@@ -49,7 +49,7 @@ struct cache {
     struct remembered remembered[REMEMBER_MAX];
     unsigned idle_rounds;
     _Atomic uint64_t last_created; /* the revision of this apiserver's latest create */
-    bool is_on_demand; /* constant */
+    bool is_on_demand;             /* constant */
     bool custom;
     /* Only then (added.c); guarded by storage->custom_mutex. */
     int holders;

@@ -168,7 +168,8 @@ static bool create_if_absent(struct write *w, const struct application *a)
     struct api_request *req = w->req;
     if (*w->sub || w->dry_run || !storage_seems_absent(req->storage, w->stored, w->ns, w->name))
         return false;
-    cleanup_json cJSON *warnings = json_dup(req->warnings), *annotations = json_dup(req->annotations);
+    cleanup_json cJSON *warnings = json_dup(req->warnings),
+                       *annotations = json_dup(req->annotations);
     size_t warnings_length = req->warnings_length;
     cleanup_error struct error *err = NULL, *unread = NULL;
     enum create_result result = create_applied(w, a, &err);

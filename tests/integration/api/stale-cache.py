@@ -1,5 +1,7 @@
 """stale-cache.py LISTEN STORE: relays between two Unix sockets, and delays the store's watch events."""
-import asyncio, contextlib, sys
+import asyncio
+import contextlib
+import sys
 
 DELAY_SECONDS = 0.5
 

@@ -22,14 +22,16 @@ apply_late() { # name, spec; prints the headers and the object
         --data-binary "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: $1, labels: {late: here}}, spec: $2}" | tr -d '\r\n'
 }
 create_then_apply() { # name, spec
-    api_apply "$CLAIMS/$1" "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: $1, labels: {early: here}}, spec: $SPEC}" && apply_late "$@"
+    api_apply "$CLAIMS/$1" "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: $1, labels: {early: here}}, spec: $SPEC}" &&
+        apply_late "$@"
 }
 SPEC='{accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}'
 MERGED='^HTTP/2 200 .*"early":"here","late":"here"'
 
 check_output "a whole configuration is merged into the unseen object" "$MERGED" create_then_apply whole "$SPEC"
 check_output "a configuration that could not create an object is merged into the unseen one" "$MERGED" create_then_apply part '{}'
-check_output "an apply conflicts with the unseen object's manager" '^HTTP/2 409 .*conflict with \\"test' create_then_apply other "${SPEC/1Gi/2Gi}"
+check_output "an apply conflicts with the unseen object's manager" \
+    '^HTTP/2 409 .*conflict with \\"test' create_then_apply other "${SPEC/1Gi/2Gi}"
 check_output "an apply that cannot create its object is refused" '^HTTP/2 422 .*spec.accessModes: Required' apply_late invalid '{}'
 check_output "an apply creates an object that is absent" '^HTTP/2 201 ' apply_late new "$SPEC"
 finish
