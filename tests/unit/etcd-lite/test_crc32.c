@@ -9,7 +9,7 @@ static uint32_t sum_bit_by_bit(uint32_t crc, const uint8_t *data, size_t len)
     return crc;
 }
 
-START_TEST(folded_sums_equal_plain_ones)
+START_TEST(sums_equal_plain_ones)
 {
     unsigned seed = 1;
     uint8_t bytes[700];
@@ -30,7 +30,7 @@ int main(void)
 {
     Suite *suite = suite_create("crc32");
     TCase *tests = tcase_create("crc32");
-    tcase_add_test(tests, folded_sums_equal_plain_ones);
+    tcase_add_test(tests, sums_equal_plain_ones);
     suite_add_tcase(suite, tests);
     return suite_run(suite);
 }
