@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../.." || exit 1
 build_earlier etcd-lite apiserver
 work=$(mktemp -d)
 trap 'control_plane_stop; rm -rf "$work"' EXIT
-port=${PORT:-35700}
+port=${PORT:-31700}
 servers=()
 
 start() { # name, lite or etcd
