@@ -175,6 +175,7 @@ ROWS = {
     "Initial stream of 500 pods, protobuf, gzip": initial_stream(True),
     "A change for 100 watchers, protobuf": change_with_watchers(TYPED),
     "A change for 100 watchers, metadata": change_with_watchers(METADATA_PROTOBUF.replace("MetadataList", "Metadata")),
+    "Create an empty ConfigMap": write(lambda _, name: post("/api/v1/namespaces/written/configmaps", {"metadata": {"name": name}})),
     "Create a pod, JSON": write(lambda _, name: post(NEW_PODS, objects.pod({"name": name})), NEW_PODS),
     "Create a pod, protobuf": create_in_protobuf,
     "Create a pod, mutating webhook": create_through_webhook,
