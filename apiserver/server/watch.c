@@ -338,7 +338,8 @@ static bool prepare_watch(struct server_request *q, struct watch_request *r, str
     w->watches = q->server->watches;
     w->resource = resource_hold(req->resource);
     w->accept = req->accept;
-    w->accept.protobuf &= !httpd_wants_websocket(req->http);
+    w->is_websocket = httpd_wants_websocket(req->http);
+    w->accept.protobuf &= !w->is_websocket;
     w->ns = mem_strdup(req->resource->namespaced ? req->info.ns : "");
     w->filter.ns = w->ns;
     w->cache = storage_cache(req->storage, req->resource);

@@ -148,7 +148,7 @@ void watch_send_initial(struct watch *w, struct stored *s, struct buf *batch)
     if (!s->json || w->faults || w->gzip || w->accept.form != FORM_OBJECT || w->accept.protobuf ||
         stored_needs_conversion(w->resource, s)) {
         add_stored(w, EVENT_ADDED, s, batch);
-        if (w->faults || batch->len >= BATCH_BYTES)
+        if (w->faults || w->is_websocket || batch->len >= BATCH_BYTES)
             watch_flush(w, batch);
         return;
     }

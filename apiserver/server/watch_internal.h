@@ -25,6 +25,7 @@ struct watch {
     struct api_accept accept;
     enum table_include include;
     bool table_started; /* the first Table of a watch has the columns */
+    bool is_websocket;  /* each write to its stream is a message */
     bool bookmarks, starting;
     bool over; /* nothing more is to be sent; under the watchers' lock */
     struct cache_event **pending;

@@ -10,6 +10,7 @@ import zlib
 import objects
 import webhook
 from api_checks import MERGE, eventually
+from protobuf_records import records
 from server import Request, Server
 
 PROTOBUF = "application/vnd.kubernetes.protobuf"
@@ -47,25 +48,12 @@ def fill(server):
     server.send([apply(PIPELINES.format("read"), objects.pipeline(f"p-{i}")) for i in range(LISTED)])
 
 
-def wire_field(message, wanted):
-    """The content of a field, in a protobuf message whose fields all have a length."""
-    at = 0
-    while True:
-        number, length, shift = message[at] >> 3, 0, 0
-        while (byte := message[(at := at + 1)]) & 0x80:
-            length, shift = length | (byte & 0x7f) << shift, shift + 7
-        length, at = length | byte << shift, at + 1
-        if number == wanted:
-            return message[at:at + length]
-        at += length
-
-
 def pod_in_protobuf(server):
     """A pod as a controller sends it. On the wire, a PodTemplateSpec has the fields of a Pod."""
     template = {"metadata": {"name": "web"},
                 "template": {"metadata": {"generateName": "web-", "labels": objects.LABELS}, "spec": objects.pod_spec()}}
     answer = server.fetch(post("/api/v1/namespaces/written/podtemplates?dryRun=All", template)._replace(accept=PROTOBUF))
-    pod = wire_field(wire_field(answer[4:], 2), 2)
+    pod = records(records(answer[4:], 2)[0], 2)[0]
     return b"k8s\0\x0a\x09\x0a\x02v1\x12\x03Pod\x12" + bytes([len(pod) & 0x7f | 0x80, len(pod) >> 7]) + pod
 
 

@@ -5,6 +5,7 @@ import re
 import sys
 import zlib
 from api_checks import Api, check, check_equal, finish, named
+from protobuf_records import records
 
 PROTOBUF = "application/vnd.kubernetes.protobuf"
 FORMS = {
@@ -29,20 +30,6 @@ def request(path, accept, compressed=False, http=api.http):
     if response.status != 200 or (response.headers["Content-Encoding"] == "gzip") != compressed:
         raise SystemExit(f"{path} as {accept}: {response.status} {response.headers}")
     return response
-
-
-def records(message, wanted):
-    """The content of one field's records, in a protobuf message whose fields all have a length."""
-    at, found = 0, []
-    while at < len(message):
-        number, length, shift = message[at] >> 3, 0, 0
-        while True:
-            at, shift, length = at + 1, shift + 7, length | (message[at + 1] & 0x7f) << shift
-            if message[at] < 0x80:
-                break
-        found += [message[at + 1:at + 1 + length]] * (number == wanted)
-        at += 1 + length
-    return found
 
 
 def comparable(value):
@@ -103,6 +90,20 @@ def check_reads(path, names):
             watch.response.close()
 
 
+def check_websocket(path, count):
+    http = Api(*sys.argv[1:]).http
+    http.request("GET", f"{path}?watch=1", headers={"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
+                                                    "Sec-WebSocket-Key": "A" * 22 + "==", "Origin": sys.argv[1]})
+    stream, lines = http.sock.makefile("rb"), []
+    while stream.readline().strip():
+        pass
+    while sum(lines) < count:
+        length = stream.read(2)[1]
+        length = length if length < 126 else int.from_bytes(stream.read(2 if length == 126 else 8), "big")
+        lines.append(len(stream.read(length).splitlines()))
+    check_equal(f"each initial event of {path} is one WebSocket message", {1}, set(lines))
+
+
 def check_shared_events(paths, name):
     """Watchers of all forms are open at once. Those with the selector see the first change as an addition."""
     def start(path, accept, query):
@@ -134,6 +135,8 @@ for name in events:
                                  "involvedObject": {"kind": "Pod", "namespace": "default", "name": "web"}})
 check_reads(PODS, pods)
 check_reads(EVENTS[1], events)
+check_websocket(PODS, len(pods))
+check_websocket(EVENTS[1], len(events))
 check_shared_events([PODS], pods[-1])
 check_shared_events(EVENTS, events[0])
 finish()
