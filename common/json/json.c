@@ -6,8 +6,8 @@
 #include "common/base/sort.h"
 #include "common/base/text.h"
 #include "common/json/json_arena.h"
+#include "common/json/json_lanes.h"
 #include "common/json/json_trimmed.h"
-#include <endian.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -288,20 +288,7 @@ size_t json_utf8_length(const char *text, size_t n)
 
 size_t json_plain_length(const char *text, size_t len)
 {
-    /* Eight at a time: the highest bit of a byte gets set where it is below ' ', '"', '\\' or no
-     * ASCII (and perhaps of those after such a one). */
-    const uint64_t ones = 0x0101010101010101;
-    size_t n = 0;
-    for (uint64_t w; n + sizeof(w) <= len; n += sizeof(w)) {
-        memcpy(&w, text + n, sizeof(w));
-        w = le64toh(w);
-        uint64_t special = (w | (w - ones * ' ') | ((w ^ ones * '"') - ones) | ((w ^ ones * '\\') - ones)) & ones * 0x80;
-        if (special)
-            return n + (size_t)__builtin_ctzll(special) / 8;
-    }
-    while (n < len && (signed char)text[n] >= ' ' && text[n] != '"' && text[n] != '\\')
-        n++;
-    return n;
+    return (size_t)(json_skip_plain(text, text + len) - text);
 }
 
 void json_print_string(const char *text, size_t len, struct buf *b)
