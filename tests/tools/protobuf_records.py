@@ -1,7 +1,7 @@
 """Reads protobuf's wire format without a schema."""
 
 
-def records(message, wanted):
+def records(message: bytes, wanted: int) -> list[bytes]:
     """The content of one field's records, in a message whose fields all have a length and a number below 16."""
     at, found = 0, []
     while at < len(message):
