@@ -20,6 +20,7 @@ METADATA = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
 METADATA_PROTOBUF = f"{PROTOBUF};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,{METADATA}"
 APPLY = "application/apply-patch+yaml"
 PODS, NEW_PODS = "/api/v1/namespaces/read/pods", "/api/v1/namespaces/written/pods"
+EVENTS = "/apis/events.k8s.io/v1/namespaces/read/events"
 PIPELINES = "/apis/example.com/v1/namespaces/{}/pipelines"
 LISTED, WATCHERS = 500, 100
 
@@ -45,6 +46,7 @@ def fill(server):
                                         nodeName=f"node-{i % 10}")) for i in range(LISTED)])
     server.send([Request(f"{PODS}/web-{i}/status?fieldManager=kubelet", method="PATCH", body=objects.running_status(i), content_type=MERGE)
                  for i in range(LISTED)])
+    server.send([post(EVENTS, objects.event(f"web-{i}")) for i in range(LISTED)])
     server.send([apply(PIPELINES.format("read"), objects.pipeline(f"p-{i}")) for i in range(LISTED)])
 
 
@@ -156,6 +158,7 @@ ROWS = {
     "LIST 50 of them by label, protobuf": read(f"{PODS}?labelSelector=shard%3D3", TYPED, count=31),
     "LIST 50 of them by node, protobuf": read("/api/v1/pods?fieldSelector=spec.nodeName%3Dnode-3", TYPED, count=31),
     "LIST 500 custom resources, Table": read(PIPELINES.format("read"), TABLE, count=4),
+    "LIST 500 converted Events, Table": read(EVENTS, TABLE, count=31),
     "GET a pod, JSON": read(f"{PODS}/web-1", gzip=True, count=501),
     "GET a pod, protobuf": read(f"{PODS}/web-1", TYPED, True, 501),
     "GET a pod, Table": read(f"{PODS}/web-1", TABLE, True, 501),

@@ -42,6 +42,12 @@ def deployment(name):
         "replicas": 3, "selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}, "spec": pod_spec()}}}
 
 
+def event(name):
+    return {"metadata": {"name": name}, "eventTime": "2026-01-01T00:00:00.000000Z", "type": "Normal", "action": "Binding",
+            "reason": "Scheduled", "note": "Assigned the pod to a node", "reportingController": "scheduler", "reportingInstance": "cp-1",
+            "regarding": {"kind": "Pod", "namespace": "read", "name": name}}
+
+
 def record(**properties):
     return {"type": "object", "properties": properties}
 
