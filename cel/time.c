@@ -1,10 +1,11 @@
-/* Parses and prints CEL's durations and timestamps. The calendar is computed here, proleptic
- * Gregorian and without libc's time functions. A timestamp keeps the UTC offset that it was written
- * with and is printed with it again; named time zones are in zone.c. */
+/* Parses and prints CEL's durations and timestamps. The calendar is proleptic
+ * Gregorian, and computed without libc's time functions. A timestamp keeps the UTC offset that it
+ * was written with and is printed with it again; named time zones are in zone.c. */
 #include "cel/time.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include "cel/text.h"
+#include "common/base/calendar.h"
 #include "common/base/duration.h"
 
 /* --- durations --- */
@@ -27,20 +28,12 @@ void cel_add_duration(struct buf *out, int64_t nanoseconds)
 
 /* --- timestamps --- */
 
-/* Days since 1970 of a date, and back: http://howardhinnant.github.io/date_algorithms.html */
-static int64_t days_of(int64_t year, int month, int day)
-{
-    year -= month <= 2;
-    int64_t era = (year >= 0 ? year : year - 399) / 400, of_era = year - era * 400;
-    int64_t of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
-    return era * 146097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719468;
-}
-
 static int64_t floor_divide(int64_t x, int64_t y)
 {
     return x / y - (x % y < 0);
 }
 
+/* The inverse of calendar_days_of(). */
 struct cel_date cel_date_of(int64_t seconds)
 {
     int64_t days = floor_divide(seconds, 86400), of_day = seconds - days * 86400;
@@ -54,7 +47,7 @@ struct cel_date cel_date_of(int64_t seconds)
                          .minute = (int)(of_day / 60 % 60),
                          .second = (int)(of_day % 60)};
     d.year = (int)(year + era * 400 + (d.month < 2));
-    d.day_of_year = (int)(days - days_of(d.year, 1, 1));
+    d.day_of_year = (int)(days - calendar_days_of(d.year, 1, 1));
     return d;
 }
 
@@ -74,20 +67,15 @@ static bool read_letter(const char **s, const char *end, char c)
     return *s < end && *(*s)++ == c;
 }
 
-static int days_in_month(int year, int month)
-{
-    bool leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    return month == 2 ? 28 + leap : 30 + (month + (month > 7)) % 2;
-}
-
 static bool read_day(const char **s, const char *end, int64_t *days)
 {
     int year, month, day;
     if (!read_digits(s, end, 4, 9999, &year) || !read_letter(s, end, '-') ||
         !read_digits(s, end, 2, 12, &month) || !read_letter(s, end, '-') ||
-        !read_digits(s, end, 2, 31, &day) || !month || !day || day > days_in_month(year, month))
+        !read_digits(s, end, 2, 31, &day) || !month || !day ||
+        day > calendar_days_in_month(year, month))
         return false;
-    *days = days_of(year, month, day);
+    *days = calendar_days_of(year, month, day);
     return true;
 }
 

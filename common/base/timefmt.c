@@ -2,6 +2,7 @@
  * parsed digit by digit, whatever the process's time zone is: output is always UTC, input may have
  * any offset, and fractions finer than a microsecond are cut off. */
 #include "common/base/timefmt.h"
+#include "common/base/calendar.h"
 #include <errno.h>
 #include <ctype.h>
 #include <stdio.h>
@@ -72,14 +73,6 @@ static bool literal(const char **s, char c)
     return true;
 }
 
-/* Counted from 1970, for months 1 to 13. Years begin in March here, so a leap day is their last. */
-static int64_t days_before_month(int year, int month)
-{
-    enum { ERA_YEARS = 400, DAYS_TO_1970 = 719468 + 146097 }; /* from March of the year -400 */
-    int years = year + ERA_YEARS - (month < 3), months = (month + 9) % 12;
-    return years * 365 + years / 4 - years / 100 + years / ERA_YEARS + (153 * months + 2) / 5 - DAYS_TO_1970;
-}
-
 bool time_parse(const char *text, int64_t *unix_micros)
 {
     if (!text)
@@ -130,11 +123,10 @@ bool time_parse(const char *text, int64_t *unix_micros)
     }
     if (*s)
         return false;
-    int64_t days = days_before_month(year, month) + day - 1;
     int of_day = (hour * 60 + minute) * 60 + second;
-    if (days >= days_before_month(year, month + 1) || of_day == 86400)
+    if (day > calendar_days_in_month(year, month) || of_day == 86400)
         return false; /* 30 February */
-    *unix_micros = (days * 86400 + of_day - offset) * 1000000 + micros;
+    *unix_micros = (calendar_days_of(year, month, day) * 86400 + of_day - offset) * 1000000 + micros;
     return true;
 }
 
