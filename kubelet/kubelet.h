@@ -4,7 +4,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
-#include "kubelet/api.h"
+#include "common/pod/kubelet_api.h"
 #include "kubelet/cgroup/cgroup.h"
 #include "kubelet/cri/cri.h"
 #include "kubelet/cri/translate.h"

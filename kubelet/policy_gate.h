@@ -5,7 +5,7 @@
  * pod waits for nothing. */
 #pragma once
 #include "common/linux/policy_query.h"
-#include "kubelet/api.h"
+#include "common/pod/kubelet_api.h"
 #include "kubelet/pool.h"
 
 /* A pod's progress; zero-initialized, and used only by the pod's worker. */

@@ -1,7 +1,7 @@
 /* The keys and certificates of the projected volume source podCertificate (KEP-4317). They are kept
  * in memory only, so a restarted kubelet requests new ones. Calls for one pod must not overlap. */
 #pragma once
-#include "kubelet/api.h"
+#include "common/pod/kubelet_api.h"
 
 bool pod_has_certificates(const cJSON *pod);
 

@@ -1,7 +1,7 @@
 /* What a credential provider with tokenAttributes is told about a pod's ServiceAccount (KEP-4412).
  */
 #pragma once
-#include "kubelet/api.h"
+#include "common/pod/kubelet_api.h"
 
 struct provider_account {
     const struct kubelet_api *api;

@@ -1,6 +1,6 @@
 /* Tokens of service accounts, for volumes and their drivers. */
 #pragma once
-#include "kubelet/api.h"
+#include "common/pod/kubelet_api.h"
 
 /* A token of the pod's service account, at least a fifth of its life before its end. audience "":
  * the API's. expires: when it ends, as the API writes times; may be NULL. Both are the caller's. */

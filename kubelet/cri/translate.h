@@ -7,7 +7,8 @@
 #include "common/base/arena.h"
 #include "kubelet/cgroup/memory_qos.h"
 #include "kubelet/cri/cri.h"
-#include "kubelet/spec/env.h"
+#include "common/pod/env.h"
+#include "kubelet/spec/spec.h"
 
 struct translate_mount {
     char *host_path, *container_path;

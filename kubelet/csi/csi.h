@@ -3,7 +3,7 @@
  * https://kubernetes-csi.github.io/docs/ */
 #pragma once
 #include <cjson/cJSON.h>
-#include "kubelet/api.h"
+#include "common/pod/kubelet_api.h"
 #include "kubelet/cgroup/usage.h"
 #include "cri-client/rpc.h"
 #include <protobuf-c/protobuf-c.h>

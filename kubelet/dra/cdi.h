@@ -3,7 +3,7 @@
  * https://github.com/cncf-tags/container-device-interface/blob/main/SPEC.md */
 #pragma once
 #include "kubelet/cri/translate.h"
-#include "kubelet/spec/env.h"
+#include "common/pod/env.h"
 
 /* The specs in /etc/cdi and /var/run/cdi, in rising priority; an array, the caller's. */
 cJSON *cdi_load_specs(void);

@@ -1,6 +1,6 @@
 /* The DRA drivers that have registered on this node, and the calls to them. Thread-safe. */
 #pragma once
-#include "kubelet/api.h"
+#include "common/pod/kubelet_api.h"
 #include "kubelet/csi/registration.pb-c.h"
 
 struct dra_drivers;

@@ -1,7 +1,7 @@
 /* Saves what the API has answered about the node's pods: their Secrets, ConfigMaps, claims,
  * volumes, Services and tokens. */
 #pragma once
-#include "kubelet/api.h"
+#include "common/pod/kubelet_api.h"
 
 /* From now on, requests through `api` get the saved response if the API is unreachable. */
 void responses_intercept(struct kubelet_api *api);

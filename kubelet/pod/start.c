@@ -18,6 +18,7 @@
 #include "kubelet/dra/cdi.h"
 #include "kubelet/devices/allocations.h"
 #include "kubelet/pod/shared_cpus.h"
+#include "kubelet/spec/env_file.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -405,6 +406,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
 
     cleanup_free char *empty_dirs = empty_dir_volumes_path(&k->volumes, p->uid);
     downward.empty_dirs = empty_dirs;
+    downward.read_env_file = env_file_read;
     cleanup_env struct env_list services = {0}, env = {0};
     cleanup_mounts struct translate_mounts mounts = {0};
     cleanup_arena struct arena a = {0};

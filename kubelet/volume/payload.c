@@ -8,7 +8,7 @@
 #include "kubelet/credential/pod_certificate.h"
 #include "kubelet/credential/token.h"
 #include "kubelet/files/atomic.h"
-#include "kubelet/volume/trust_bundle.h"
+#include "common/pod/trust_bundle.h"
 #include "kubelet/volume/volume.h"
 #include <string.h>
 

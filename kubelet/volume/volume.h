@@ -3,9 +3,9 @@
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
-#include "kubelet/api.h"
+#include "common/pod/kubelet_api.h"
 #include "kubelet/cri/translate.h"
-#include "kubelet/spec/env.h"
+#include "common/pod/env.h"
 #include "kubelet/spec/spec.h"
 
 struct cri;

@@ -6,7 +6,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "kubelet/cri/translate.h"
-#include "kubelet/spec/env.h"
+#include "common/pod/env.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text)

@@ -1,7 +1,7 @@
 /* The content of a projected volume's source clusterTrustBundle. */
 #pragma once
 #include "common/base/buf.h"
-#include "kubelet/api.h"
+#include "common/pod/kubelet_api.h"
 
 /* Appends the certificates of the bundles that `source` selects, as PEM and each only once. The
  * bundles are at most max_age_ms old. Finding none is an error unless the source is optional. */

@@ -1,8 +1,7 @@
 /* Builds a container's environment from ConfigMaps, Secrets, the downward API and Service links.
  * Order matters: a later definition replaces an earlier one, and $(NAME) sees only earlier
  * variables and the Service links. ConfigMaps and Secrets are fetched anew for each start. */
-#include "kubelet/spec/env.h"
-#include "kubelet/spec/env_file.h"
+#include "common/pod/env.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -47,8 +46,8 @@ const char *env_get(const struct env_list *l, const char *name)
 }
 
 /* `missing` may be NULL. Otherwise it receives the names that are undefined or empty. */
-static char *expand_references(const char *text, const struct env_list *vars, const struct env_list *more,
-                               struct strmap *missing)
+static char *expand_references(const char *text, const struct env_list *vars,
+                               const struct env_list *more, struct strmap *missing)
 {
     cleanup_buf struct buf out = {0};
     for (const char *p = text; *p; p++) {
@@ -113,7 +112,8 @@ static void add_upper(struct buf *b, const char *s)
         buf_addc(b, *s == '-' ? '_' : (char)toupper((unsigned char)*s));
 }
 
-static void set_printf(struct env_list *l, const char *prefix, const char *suffix, const char *value)
+static void set_printf(struct env_list *l, const char *prefix, const char *suffix,
+                       const char *value)
 {
     cleanup_free char *name = mem_printf("%s%s", prefix, suffix);
     env_set(l, name, value);
@@ -122,12 +122,12 @@ static void set_printf(struct env_list *l, const char *prefix, const char *suffi
 void env_add_services(struct env_list *l, const cJSON *service_list, const char *only)
 {
     const cJSON *s;
-    cJSON_ArrayForEach(s, json_get(service_list, "items"))
-    {
+    cJSON_ArrayForEach (s, json_get(service_list, "items")) {
         const char *name = json_str_or(s, "metadata.name", "");
         const char *ip = json_str_or(s, "spec.clusterIP", "");
         const cJSON *ports = json_path(s, "spec.ports");
-        if ((only && strcmp(only, name) != 0) || !*ip || strcmp(ip, "None") == 0 || !cJSON_GetArraySize(ports))
+        if ((only && strcmp(only, name) != 0) || !*ip || strcmp(ip, "None") == 0 ||
+            !cJSON_GetArraySize(ports))
             continue;
         cleanup_buf struct buf prefix = {0};
         add_upper(&prefix, name);
@@ -138,8 +138,7 @@ void env_add_services(struct env_list *l, const cJSON *service_list, const char 
         snprintf(number, sizeof(number), "%lld", (long long)json_int(ports->child, "port", 0));
         set_printf(l, base, "_SERVICE_PORT", number);
         const cJSON *p;
-        cJSON_ArrayForEach(p, ports)
-        {
+        cJSON_ArrayForEach (p, ports) {
             const char *port_name = json_str(p, "name");
             if (!port_name || !*port_name)
                 continue;
@@ -150,8 +149,7 @@ void env_add_services(struct env_list *l, const cJSON *service_list, const char 
             set_printf(l, base, buf_str(&suffix), number);
         }
         bool first = true;
-        cJSON_ArrayForEach(p, ports)
-        {
+        cJSON_ArrayForEach (p, ports) {
             const char *protocol = json_str_or(p, "protocol", "TCP");
             cleanup_buf struct buf lower = {0};
             for (const char *c = protocol; *c; c++)
@@ -189,8 +187,9 @@ static char *secret_text(const char *base64)
     return buf_take(&b);
 }
 
-static bool add_env_from(const struct downward_source *downward, const cJSON *from, struct object_cache *objects,
-                         struct env_list *out, int64_t began_ms, struct error **err)
+static bool add_env_from(const struct downward_source *downward, const cJSON *from,
+                         struct object_cache *objects, struct env_list *out, int64_t began_ms,
+                         struct error **err)
 {
     const cJSON *ref = json_get(from, "configMapRef");
     bool secret = !ref;
@@ -199,9 +198,10 @@ static bool add_env_from(const struct downward_source *downward, const cJSON *fr
     if (!ref)
         return true;
     cleanup_error struct error *failure = NULL;
-    cleanup_object struct kube_object *object =
-        object_cache_get(objects, secret ? "secrets" : "configmaps", json_str_or(downward->pod, "metadata.namespace", ""),
-                         json_str_or(ref, "name", ""), time_monotonic_ms() - began_ms + 1, &failure);
+    cleanup_object struct kube_object *object = object_cache_get(
+        objects, secret ? "secrets" : "configmaps",
+        json_str_or(downward->pod, "metadata.namespace", ""), json_str_or(ref, "name", ""),
+        time_monotonic_ms() - began_ms + 1, &failure);
     if (!object) {
         if (failure && failure->code == 404 && json_bool(ref, "optional", false))
             return true;
@@ -210,8 +210,7 @@ static bool add_env_from(const struct downward_source *downward, const cJSON *fr
         return false;
     }
     const cJSON *e;
-    cJSON_ArrayForEach(e, json_get(object->json, "data"))
-    {
+    cJSON_ArrayForEach (e, json_get(object->json, "data")) {
         cleanup_free char *name = mem_printf("%s%s", json_str_or(from, "prefix", ""), e->string);
         if (!cJSON_IsString(e) || !valid_name(name))
             continue;
@@ -221,7 +220,8 @@ static bool add_env_from(const struct downward_source *downward, const cJSON *fr
     return true;
 }
 
-static bool value_from_file(const struct downward_source *downward, const cJSON *ref, char **value, struct error **err)
+static bool value_from_file(const struct downward_source *downward, const cJSON *ref, char **value,
+                            struct error **err)
 {
     const char *path = json_str_or(ref, "path", ""), *key = json_str_or(ref, "key", "");
     const char *name = json_str_or(ref, "volumeName", "");
@@ -230,7 +230,7 @@ static bool value_from_file(const struct downward_source *downward, const cJSON 
         return false;
     }
     cleanup_free char *volume = mem_printf("%s/%s", downward->empty_dirs, name);
-    if (!env_file_read(volume, path, key, value, err))
+    if (!downward->read_env_file(volume, path, key, value, err))
         return false;
     if (*value || json_bool(ref, "optional", false))
         return true;
@@ -239,8 +239,9 @@ static bool value_from_file(const struct downward_source *downward, const cJSON 
 }
 
 /* true with *value NULL: optional and absent, the variable is left out. */
-static bool value_from(const struct downward_source *downward, const cJSON *container, const cJSON *source,
-                       struct object_cache *objects, int64_t began_ms, char **value, struct error **err)
+static bool value_from(const struct downward_source *downward, const cJSON *container,
+                       const cJSON *source, struct object_cache *objects, int64_t began_ms,
+                       char **value, struct error **err)
 {
     *value = NULL;
     cleanup_buf struct buf text = {0};
@@ -272,7 +273,8 @@ static bool value_from(const struct downward_source *downward, const cJSON *cont
     bool optional = json_bool(ref, "optional", false);
     cleanup_error struct error *failure = NULL;
     cleanup_object struct kube_object *object =
-        object_cache_get(objects, secret ? "secrets" : "configmaps", ns, name, time_monotonic_ms() - began_ms + 1, &failure);
+        object_cache_get(objects, secret ? "secrets" : "configmaps", ns, name,
+                         time_monotonic_ms() - began_ms + 1, &failure);
     if (!object) {
         if (failure && failure->code == 404 && optional)
             return true;
@@ -284,26 +286,26 @@ static bool value_from(const struct downward_source *downward, const cJSON *cont
     if (!found) {
         if (optional)
             return true;
-        error_setf(err, "couldn't find key %s in %s %s/%s", key, secret ? "Secret" : "ConfigMap", ns, name);
+        error_setf(err, "couldn't find key %s in %s %s/%s", key, secret ? "Secret" : "ConfigMap",
+                   ns, name);
         return false;
     }
     *value = secret ? secret_text(found) : mem_strdup(found);
     return true;
 }
 
-bool env_build(const struct downward_source *downward, const cJSON *container, struct object_cache *objects,
-               const struct env_list *services, struct env_list *out, struct error **err)
+bool env_build(const struct downward_source *downward, const cJSON *container,
+               struct object_cache *objects, const struct env_list *services, struct env_list *out,
+               struct error **err)
 {
     /* What the API has now, for it is never renewed; but each object is fetched once. */
     int64_t began_ms = time_monotonic_ms();
     const cJSON *e;
-    cJSON_ArrayForEach(e, json_get(container, "envFrom"))
-    {
+    cJSON_ArrayForEach (e, json_get(container, "envFrom")) {
         if (!add_env_from(downward, e, objects, out, began_ms, err))
             return false;
     }
-    cJSON_ArrayForEach(e, json_get(container, "env"))
-    {
+    cJSON_ArrayForEach (e, json_get(container, "env")) {
         const char *name = json_str_or(e, "name", ""), *value = json_str(e, "value");
         const cJSON *source = json_get(e, "valueFrom");
         cleanup_free char *final = NULL;

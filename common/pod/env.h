@@ -6,8 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include "common/base/error.h"
-#include "kubelet/api.h"
-#include "kubelet/spec/spec.h"
+#include "common/pod/kubelet_api.h"
+#include "common/pod/downward.h"
 
 struct env_var {
     char *name, *value;

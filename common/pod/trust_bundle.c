@@ -1,4 +1,4 @@
-#include "kubelet/volume/trust_bundle.h"
+#include "common/pod/trust_bundle.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/tls/pem_certificates.h"

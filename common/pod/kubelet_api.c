@@ -1,7 +1,7 @@
 /* Reads the API objects that pods refer to, on demand and without watches: each caller says how old
  * a cached copy may be, and a 404 is cached too. The lock is not held during a request. While the
  * API server is unreachable or answers 5xx, a stale copy is served so that pods can restart. */
-#include "kubelet/api.h"
+#include "common/pod/kubelet_api.h"
 #include "common/base/backoff.h"
 #include "common/json/json.h"
 #include "common/client/kube_client.h"
@@ -13,8 +13,8 @@
 
 #define UNUSED_MS (10 * 60 * 1000)
 
-bool kubelet_api_ask(const struct kubelet_api *api, const char *method, const char *path, const cJSON *body, cJSON **answer,
-                     struct error **err)
+bool kubelet_api_ask(const struct kubelet_api *api, const char *method, const char *path,
+                     const cJSON *body, cJSON **answer, struct error **err)
 {
     enum { FIRST_MS = 10, LONGEST_MS = 1280, RETRIES = 8 };
     for (int retries = 0;; retries++) {
@@ -22,7 +22,8 @@ bool kubelet_api_ask(const struct kubelet_api *api, const char *method, const ch
         *answer = api->request(api->userdata, method, path, NULL, body, &failure);
         if (*answer)
             return true;
-        bool unheard = failure && failure->code == 403 && strstr(failure->message, "no relationship found");
+        bool unheard =
+            failure && failure->code == 403 && strstr(failure->message, "no relationship found");
         if (!unheard || retries == RETRIES) {
             error_move(err, failure);
             failure = NULL;
@@ -32,7 +33,8 @@ bool kubelet_api_ask(const struct kubelet_api *api, const char *method, const ch
     }
 }
 
-bool kubelet_api_delete_pod(const struct kubelet_api *api, const struct kube_object *pod, struct error **err)
+bool kubelet_api_delete_pod(const struct kubelet_api *api, const struct kube_object *pod,
+                            struct error **err)
 {
     cleanup_json cJSON *options = cJSON_CreateObject();
     json_set_str(options, "apiVersion", "v1");
@@ -106,8 +108,8 @@ static void put_cached(struct object_cache *c, const char *path, struct kube_obj
     e->used_ms = time_monotonic_ms();
 }
 
-struct kube_object *object_cache_get(struct object_cache *c, const char *resource, const char *ns, const char *name,
-                                     int64_t max_age_ms, struct error **err)
+struct kube_object *object_cache_get(struct object_cache *c, const char *resource, const char *ns,
+                                     const char *name, int64_t max_age_ms, struct error **err)
 {
     const char *version = strcmp(resource, "csidrivers") == 0 ? "storage.k8s.io/v1" : "v1";
     cleanup_free char *path = kube_path_new(version, resource, ns, name, NULL);
@@ -115,14 +117,16 @@ struct kube_object *object_cache_get(struct object_cache *c, const char *resourc
     struct kube_object *o = object_cache_get_path(c, path, max_age_ms, &failure);
     if (failure && failure->code == 404) {
         error_free(failure);
-        error_set(err, 404, "NotFound", "%.*s \"%s\" not found", (int)strlen(resource) - 1, resource, name ? name : "");
+        error_set(err, 404, "NotFound", "%.*s \"%s\" not found", (int)strlen(resource) - 1,
+                  resource, name ? name : "");
     } else if (failure) {
         error_move(err, failure);
     }
     return o;
 }
 
-struct kube_object *object_cache_get_path(struct object_cache *c, const char *path, int64_t max_age_ms, struct error **err)
+struct kube_object *object_cache_get_path(struct object_cache *c, const char *path,
+                                          int64_t max_age_ms, struct error **err)
 {
     pthread_mutex_lock(&c->lock);
     struct cached *e = find_cached(c, path);
@@ -146,7 +150,8 @@ struct kube_object *object_cache_get_path(struct object_cache *c, const char *pa
         put_cached(c, path, o, asked_ms);
     } else if ((e = find_cached(c, path)) && e->object &&
                (!failure || failure->code == 0 || failure->code >= 500)) {
-        o = kube_object_ref(e->object); /* an old copy is better than a pod that cannot start again */
+        o = kube_object_ref(
+            e->object); /* an old copy is better than a pod that cannot start again */
         e->used_ms = time_monotonic_ms();
     }
     pthread_mutex_unlock(&c->lock);
