@@ -9,6 +9,7 @@
 #include "common/api/quota.h"
 #include "common/base/saturate.h"
 #include "common/base/timefmt.h"
+#include "common/pod/sysctls.h"
 #include "kubelet/cgroup/cgroup.h"
 #include "kubelet/spec/spec.h"
 #include <string.h>

@@ -8,6 +8,7 @@
 #include "common/base/timefmt.h"
 #include "common/linux/remove_tree.h"
 #include "common/base/saturate.h"
+#include "common/pod/admission.h"
 #include "kubelet/credential/token.h"
 #include "kubelet/metrics.h"
 #include "kubelet/pod/admit.h"
@@ -242,7 +243,7 @@ static bool reject(struct pod *p, const struct kube_object *o, const char *reaso
         p->rejected = true;
         p->end_phase = mem_strdup("Failed");
         p->end_reason = mem_strdup(reason);
-        p->end_message = mem_printf("Pod was rejected: %s", message);
+        p->end_message = mem_printf(ADMISSION_REJECTED "%s", message);
     }
     p->settled = false;
     pthread_mutex_unlock(&p->lock);
@@ -279,17 +280,14 @@ bool pods_admit(struct pod *p, const struct kube_object *o)
         p->admitted = true;
         return true;
     }
-    const char *reason;
-    cleanup_free char *refused = admit_refuses(k, o->json, &reason);
-    if (refused)
-        return reject(p, o, reason, refused);
-    cleanup_free char *short_of = NULL;
+    cleanup_error struct error *refused = NULL;
+    if (!admit_pod(k, o->json, &refused))
+        return reject(p, o, refused->reason, refused->message);
     static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER; /* or two get the last place */
     pthread_mutex_lock(&one_at_a_time);
-    cleanup_free char *message = admit_resources(k, p, o->json, &short_of);
-    p->admitted = !message;
+    p->admitted = admit_resources(k, p, o->json, &refused);
     pthread_mutex_unlock(&one_at_a_time);
-    return !message || reject(p, o, short_of, message);
+    return !refused || reject(p, o, refused->reason, refused->message);
 }
 
 /* --- what the runtime has --- */

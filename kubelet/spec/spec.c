@@ -17,15 +17,6 @@ bool pod_wants_cluster_dns(const cJSON *pod)
     return strcmp(policy, "ClusterFirstWithHostNet") == 0 || (strcmp(policy, "ClusterFirst") == 0 && !pod_host_network(pod));
 }
 
-char *sysctl_with_dots(const char *name)
-{
-    char *copy = mem_strdup(name);
-    if (copy[strcspn(copy, "./")] == '/') /* the first separator says which one it uses */
-        for (char *p = copy; *p; p++)
-            *p = *p == '/' ? '.' : *p == '.' ? '/' : *p;
-    return copy;
-}
-
 bool pod_strict_groups(const cJSON *pod)
 {
     return strcmp(json_str_or(pod, "spec.securityContext.supplementalGroupsPolicy", ""), "Strict") == 0;

@@ -14,8 +14,6 @@
 bool pod_is_critical(const cJSON *pod);
 bool pod_strict_groups(const cJSON *pod); /* no groups that only the image knows */
 bool pod_wants_cluster_dns(const cJSON *pod);
-/* "net/ipv4/tcp_syncookies" becomes "net.ipv4.tcp_syncookies". The caller frees the result. */
-char *sysctl_with_dots(const char *name);
 /* Whether the status shows that each of its regular containers has been started at some time. */
 bool pod_has_run(const cJSON *pod);
 

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/pod/sysctls.h"
 #include "kubelet/eviction/eviction.h"
 #include "kubelet/garbage/garbage.h"
 #include "kubelet/pod/admit.h"
@@ -166,7 +167,7 @@ START_TEST(test_sysctls)
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         cleanup_json cJSON *pod = parse(cases[i].pod);
-        cleanup_free char *message = admit_sysctls(pod, cases[i].allowed);
+        cleanup_free char *message = sysctls_problem(pod, cases[i].allowed);
         ck_assert_pstr_eq(message, cases[i].message);
     }
 }

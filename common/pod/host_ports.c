@@ -1,4 +1,4 @@
-#include "kubelet/pod/host_ports.h"
+#include "common/pod/host_ports.h"
 #include <string.h>
 #include "common/json/json.h"
 
@@ -48,4 +48,9 @@ static bool is_port_of(const cJSON *port, const cJSON *pod)
 bool host_ports_conflict(const cJSON *pod, const cJSON *other)
 {
     return pod_has_port(pod, is_port_of, other);
+}
+
+bool pod_has_host_ports(const cJSON *pod)
+{
+    return host_ports_conflict(pod, pod);
 }

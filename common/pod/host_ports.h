@@ -5,3 +5,4 @@
 #include <stdbool.h>
 
 bool host_ports_conflict(const cJSON *pod, const cJSON *other);
+bool pod_has_host_ports(const cJSON *pod);
