@@ -73,6 +73,16 @@ char *image_name_problem(const char *image)
                       strchr(image, '/') ? "" : "library/", (int)length, path);
 }
 
+bool image_name_check(const char *image, struct error **err)
+{
+    cleanup_free char *problem = image_name_problem(image);
+    if (problem)
+        error_set(err, 0, "InvalidImageName",
+                  "Failed to apply default image tag \"%s\": couldn't parse image name \"%s\": %s",
+                  image, image, problem);
+    return !problem;
+}
+
 const char *image_default_pull_policy(const char *image)
 {
     const char *end = image_name_is_valid(image) ? skip_path(skip_host(image)) : "?";

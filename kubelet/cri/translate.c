@@ -470,13 +470,9 @@ cri_sandbox_config *translate_sandbox(struct arena *a, const struct translate_no
     c->metadata->namespace_ = copy(a, json_str(pod, "metadata.namespace"));
     c->metadata->uid = copy(a, json_str(pod, "metadata.uid"));
     c->metadata->attempt = attempt;
-    if (!pod_host_network(pod)) {
-        cleanup_buf struct buf host = {0}, domain = {0};
-        pod_hostname(pod, node->cluster_domain, &host, &domain);
-        if (domain.len && json_bool(pod, "spec.setHostnameAsFQDN", false))
-            buf_printf(&host, ".%s", buf_str(&domain));
-        c->hostname = copy(a, buf_str(&host));
-    }
+    cleanup_free char *hostname = sandbox_hostname(pod, node->cluster_domain);
+    if (hostname)
+        c->hostname = copy(a, hostname);
     cleanup_free char *logs = pod_log_dir(pod);
     c->log_directory = copy(a, logs);
     c->dns_config = dns_config(a, node, pod);

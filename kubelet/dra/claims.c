@@ -14,10 +14,10 @@
 #include "common/base/mem.h"
 #include "common/base/names.h"
 #include "common/api/volumes.h"
+#include "common/pod/claims.h"
 
-#define EXTENDED_STATUS "status.extendedResourceClaimStatus"
-#define EXTENDED_KEY    "" /* the claim for extended resources has no name in the pod's spec */
-#define ANSWERS_FILE    "prepared.json"
+#define EXTENDED_KEY "" /* the claim for extended resources has no name in the pod's spec */
+#define ANSWERS_FILE "prepared.json"
 
 struct dra_claims {
     const char *root_dir;
@@ -113,51 +113,6 @@ static cJSON *read_record_of_other_pod(const struct dra_claims *all, const char 
 
 /* --- preparing --- */
 
-static const cJSON *find_item(const cJSON *list, const char *key, const char *value)
-{
-    const cJSON *item;
-    cJSON_ArrayForEach (item, list) {
-        if (!strcmp(json_str_or(item, key, ""), value))
-            return item;
-    }
-    return NULL;
-}
-
-/* The claim behind one of spec.resourceClaims or the extended resources, if the pod may use it.
- * *claim is the caller's in any case; it stays NULL when the pod's status says that none is needed.
- */
-static bool fetch_claim(const struct dra_claims *all, const cJSON *pod, const cJSON *pod_claim,
-                        cJSON **claim, struct error **err)
-{
-    const char *own_name = json_str_or(pod_claim, "name", ""),
-               *uid = json_str_or(pod, "metadata.uid", "");
-    const cJSON *named =
-        json_get(pod_claim, "resourceClaimName")
-            ? pod_claim
-            : find_item(json_path(pod, "status.resourceClaimStatuses"), "name", own_name);
-    const char *name = json_str(named, "resourceClaimName");
-    if (!named)
-        error_setf(err, "%s: ResourceClaim not created yet", own_name);
-    if (!name)
-        return named != NULL;
-    cleanup_free char *path = kube_path_new("resource.k8s.io/v1", "resourceclaims",
-                                            json_str_or(pod, "metadata.namespace", ""), name, NULL);
-    if (!kubelet_api_ask(all->api, "GET", path, NULL, claim, err))
-        error_wrap(err, "fetch ResourceClaim %s", name);
-    else if (name_dns_label(json_str_or(*claim, "metadata.uid", "")))
-        error_setf(err, "ResourceClaim %s has no usable uid", name);
-    else if ((named != pod_claim || named == json_path(pod, EXTENDED_STATUS)) &&
-             !claim_is_of_pod(*claim, pod))
-        error_setf(err, "ResourceClaim %s was not created for the pod (pod is not owner)", name);
-    else if (!json_path(*claim, "status.allocation") ||
-             !find_item(json_path(*claim, "status.reservedFor"), "uid", uid))
-        error_setf(err, "pod %s (%s) is not allowed to use ResourceClaim %s",
-                   json_str_or(pod, "metadata.name", ""), uid, name);
-    else
-        return true;
-    return false;
-}
-
 /* With the claim locked. Without its drivers nothing is recorded: the pod can be deleted then. */
 static bool prepare_claim(const struct dra_claims *all, const char *pod_uid, const cJSON *record,
                           cJSON *devices, struct error **err)
@@ -184,7 +139,7 @@ static bool prepare_pod_claim(struct dra_claims *all, const cJSON *pod, const cJ
                               cJSON *by_claim, struct error **err)
 {
     cleanup_json cJSON *claim = NULL;
-    bool ok = fetch_claim(all, pod, pod_claim, &claim, err);
+    bool ok = resource_claim_fetch(all->api, pod, pod_claim, &claim, err);
     if (!ok || !claim)
         return ok;
     cleanup_json cJSON *record = record_of(claim);
@@ -208,7 +163,7 @@ static cJSON *prepared_devices(struct dra_claims *all, const cJSON *pod, struct 
     if (by_claim)
         return by_claim;
     by_claim = cJSON_CreateObject();
-    const cJSON *pod_claim, *extended = json_path(pod, EXTENDED_STATUS);
+    const cJSON *pod_claim, *extended = json_path(pod, EXTENDED_CLAIM_STATUS);
     bool ok = !extended || prepare_pod_claim(all, pod, extended, by_claim, err);
     cJSON_ArrayForEach (pod_claim, json_path(pod, "spec.resourceClaims"))
         ok = ok && prepare_pod_claim(all, pod, pod_claim, by_claim, err);
@@ -246,7 +201,7 @@ static cJSON *uses_of_container(const cJSON *by_claim, const cJSON *pod, const c
     const cJSON *item;
     cJSON_ArrayForEach (item, json_path(container, "resources.claims"))
         add_use(uses, by_claim, json_str_or(item, "name", ""), json_str_or(item, "request", ""));
-    cJSON_ArrayForEach (item, json_path(pod, EXTENDED_STATUS ".requestMappings"))
+    cJSON_ArrayForEach (item, json_path(pod, EXTENDED_CLAIM_STATUS ".requestMappings"))
         if (json_equal(json_get(item, "containerName"), json_get(container, "name")))
             add_use(uses, by_claim, NULL, json_str_or(item, "requestName", ""));
     return uses;
@@ -254,7 +209,7 @@ static cJSON *uses_of_container(const cJSON *by_claim, const cJSON *pod, const c
 
 static bool has_claims(const cJSON *pod)
 {
-    return json_path(pod, "spec.resourceClaims") || json_path(pod, EXTENDED_STATUS);
+    return json_path(pod, "spec.resourceClaims") || json_path(pod, EXTENDED_CLAIM_STATUS);
 }
 
 cJSON *dra_container_devices(struct dra_claims *all, const cJSON *pod, const cJSON *container)

@@ -6,6 +6,7 @@
 #include "common/base/buf.h"
 #include "common/base/mem.h"
 #include "common/linux/remove_tree.h"
+#include "common/pod/volume_checks.h"
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -15,21 +16,6 @@
 #include <time.h>
 #include <unistd.h>
 
-static bool path_is_safe(const char *path)
-{
-    if (!*path || *path == '/' || strlen(path) > 4000 || strncmp(path, "..", 2) == 0)
-        return false;
-    for (const char *p = path; *p;) {
-        size_t n = strcspn(p, "/");
-        if (n > 255 || (n == 2 && p[0] == '.' && p[1] == '.'))
-            return false;
-        p += n;
-        while (*p == '/')
-            p++;
-    }
-    return true;
-}
-
 bool payload_add(struct payload *p, const char *path, const void *data, size_t len, unsigned mode, struct error **err)
 {
     return payload_add_owned(p, path, data, len, mode, 0, err);
@@ -38,16 +24,10 @@ bool payload_add(struct payload *p, const char *path, const void *data, size_t l
 bool payload_add_owned(struct payload *p, const char *path, const void *data, size_t len, unsigned mode, unsigned owner,
                        struct error **err)
 {
-    cleanup_buf struct buf clean = {0}; /* "./a//b" is "a/b" */
-    cleanup_free char *copy = mem_strdup(path);
-    for (char *rest = copy, *name; (name = strsep(&rest, "/"));)
-        if (*name && strcmp(name, ".") != 0)
-            buf_printf(&clean, "%s%s", clean.len ? "/" : "", name);
-    if (*path == '/' || !path_is_safe(buf_str(&clean))) {
-        error_setf(err, "invalid path: %s", path);
+    cleanup_free char *clean = volume_file_path(path, err);
+    if (!clean)
         return false;
-    }
-    path = clean.data;
+    path = clean;
     struct payload_file *f = NULL;
     for (size_t i = 0; i < p->count; i++)
         if (strcmp(p->items[i].path, path) == 0)

@@ -9,6 +9,7 @@
 #include "common/trace/span_step.h"
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
+#include "common/pod/sandbox.h"
 #include "kubelet/cri/bundled_images.h"
 #include "kubelet/cri/image_store.h"
 #include "kubelet/files/node_resolver.h"
@@ -108,17 +109,6 @@ static bool run_sandbox(struct pod *p, const cJSON *pod, struct arena *a, cri_sa
     return false;
 }
 
-/* The kernel takes no longer one, and the runtime would only say "Invalid argument". */
-static bool hostname_fits(const char *hostname, struct error **err)
-{
-    enum { LONGEST = 64 };
-    size_t n = hostname ? strlen(hostname) : 0;
-    if (n > LONGEST)
-        error_setf(err, "Failed to construct FQDN from pod hostname and cluster domain, FQDN %s is too long (%d characters is the max, "
-                        "%zu characters requested)", hostname, LONGEST, n);
-    return n <= LONGEST;
-}
-
 static void check_dns(struct kubelet *k, struct arena *a, const cJSON *pod, cri_sandbox_config *config)
 {
     const char *warning = translate_limit_dns(a, config), *servers = k->translate.cluster_dns;
@@ -196,7 +186,7 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
     if (k->policy_gate && !pod_host_network(o->json))
         policy_gate_prefetch(k->policy_gate, &p->policy_pass);
     int64_t began_us = time_monotonic_us();
-    if (!hostname_fits(config->hostname, &failure) || !run_sandbox(p, o->json, &a, config, &failure)) {
+    if (!sandbox_check_hostname(config->hostname, &failure) || !run_sandbox(p, o->json, &a, config, &failure)) {
         kubelet_event(k, o->json, NULL, "Warning", "FailedCreatePodSandBox", "Failed to create pod sandbox: %s",
                       error_message(failure));
         step_phase("sandbox", NULL, began_us, error_message(failure));

@@ -2,6 +2,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/pod/handlers.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/probe/check.h"
 #include <string.h>
@@ -10,8 +11,9 @@
 bool pod_run_hook(struct pod *p, const cJSON *pod, const cJSON *container, const char *container_id, const cJSON *handler,
                   int64_t timeout_ms, struct error **err)
 {
+    if (!hook_check(handler, container, err))
+        return false;
     const cJSON *exec = json_get(handler, "exec"), *http = json_get(handler, "httpGet");
-    const cJSON *sleep_action = json_get(handler, "sleep");
     if (exec) {
         struct check_argv argv;
         check_argv_from_json(json_get(exec, "command"), &argv);
@@ -43,14 +45,10 @@ bool pod_run_hook(struct pod *p, const cJSON *pod, const cJSON *container, const
             error_setf(err, "%s", buf_str(&message));
         return ok;
     }
-    if (sleep_action) {
-        int64_t ms = json_int(sleep_action, "seconds", 0) * 1000;
-        if (timeout_ms > 0 && ms > timeout_ms)
-            ms = timeout_ms;
-        time_sleep_ms(ms);
-        return true;
-    }
+    int64_t ms = json_int(handler, "sleep.seconds", 0) * 1000;
+    if (timeout_ms > 0 && ms > timeout_ms)
+        ms = timeout_ms;
+    time_sleep_ms(ms);
     (void)pod;
-    error_setf(err, "invalid handler");
-    return false;
+    return true;
 }

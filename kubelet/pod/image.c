@@ -268,10 +268,9 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
     pthread_mutex_unlock(&p->lock);
     if (busy || known)
         return known;
-    cleanup_free char *problem = image_name_problem(shown);
-    if (problem) {
-        cleanup_free char *message = mem_printf("Failed to apply default image tag \"%s\": couldn't parse image name \"%s\": %s", shown, shown, problem);
-        image_fails(p, o, s, path, "InvalidImageName", message);
+    cleanup_error struct error *invalid = NULL;
+    if (!image_name_check(shown, &invalid)) {
+        image_fails(p, o, s, path, invalid->reason, invalid->message);
         return false;
     }
     cleanup_free char *image = with_tag(shown);

@@ -113,10 +113,11 @@ static enum check_result run_probe_handler(struct session *x, const cJSON *pod, 
         return r;
     }
     if ((action = json_get(probe, "tcpSocket"))) {
-        int port = check_port(json_get(action, "port"), spec);
+        cleanup_error struct error *failure = NULL;
+        int port = handler_port(action, "tcpSocket", spec, &failure);
         const char *host = json_str(action, "host");
         if (port < 0) {
-            buf_adds(message, "couldn't find port of tcpSocket in the container");
+            buf_adds(message, error_message(failure));
             return CHECK_UNKNOWN;
         }
         return check_tcp(host && *host ? host : ip, port, x->settings.timeout_ms, message);

@@ -1,8 +1,8 @@
 #include "kubelet/pod/runtime_handler.h"
 #include <string.h>
 #include "common/json/json.h"
-#include "common/client/kube_client.h"
 #include "common/base/mem.h"
+#include "common/pod/sandbox.h"
 
 static bool has_feature(struct kubelet *k, const char *handler, const char *feature)
 {
@@ -21,26 +21,9 @@ bool runtime_handler_has_recursive_read_only(struct kubelet *k, const char *hand
     return has_feature(k, handler ? handler : "", "recursiveReadOnlyMounts");
 }
 
-static char *handler_of_class(struct kubelet *k, const char *name, struct error **err)
-{
-    if (!*name)
-        return mem_strdup("");
-    cleanup_free char *path = kube_path_new("node.k8s.io/v1", "runtimeclasses", NULL, name, NULL);
-    cleanup_error struct error *failure = NULL;
-    cleanup_json cJSON *class = k->api.request(k->api.userdata, "GET", path, NULL, NULL, &failure);
-    if (class)
-        return mem_strdup(json_str_or(class, "handler", ""));
-    if (failure && failure->code == 404)
-        error_setf(err, "failed to get sandbox runtime: RuntimeClass.node.k8s.io \"%s\" not found",
-                   name);
-    else
-        error_setf(err, "failed to get sandbox runtime: %s", error_message(failure));
-    return NULL;
-}
-
 char *runtime_handler_choose(struct kubelet *k, const cJSON *pod, struct error **err)
 {
-    char *handler = handler_of_class(k, json_str_or(pod, "spec.runtimeClassName", ""), err);
+    char *handler = sandbox_runtime_handler(&k->api, pod, err);
     if (!handler || json_bool(pod, "spec.hostUsers", true) ||
         has_feature(k, handler, "userNamespaces"))
         return handler;

@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "common/trace/span_step.h"
 #include "common/base/timefmt.h"
+#include "common/pod/container_checks.h"
 #include "kubelet/files/log_directory.h"
 #include "kubelet/files/atomic.h"
 #include "kubelet/metrics.h"
@@ -259,37 +260,11 @@ static bool service_env(struct pod *p, const cJSON *pod, struct env_list *out, s
 static bool check_run_as_non_root(struct pod *p, const cJSON *pod, const cJSON *container, const char *image,
                                   struct error **err)
 {
-    const cJSON *own = json_get(container, "securityContext"), *of_pod = json_path(pod, "spec.securityContext");
-    const cJSON *wanted = json_get(own, "runAsNonRoot");
-    if (!wanted)
-        wanted = json_get(of_pod, "runAsNonRoot");
-    if (!cJSON_IsTrue(wanted))
-        return true;
-    const cJSON *user = json_get(own, "runAsUser");
-    if (!user)
-        user = json_get(of_pod, "runAsUser");
-    const char *ns = json_str_or(pod, "metadata.namespace", ""), *name = json_str_or(container, "name", "");
-    cleanup_free char *who = mem_printf("(pod: \"%s_%s(%s)\", container: %s)", json_str_or(pod, "metadata.name", ""),
-                                        ns, p->uid, name);
-    if (cJSON_IsNumber(user)) {
-        if (user->valuedouble != 0)
-            return true;
-        error_setf(err, "container's runAsUser breaks non-root policy %s", who);
-        return false;
-    }
+    if (!non_root_depends_on_image(pod, container))
+        return non_root_check_spec(pod, container, err);
     int64_t uid = -1;
     cleanup_free char *username = NULL;
-    if (!cri_image_user(&p->kubelet->cri, image, &uid, &username, err))
-        return false;
-    if (uid == 0 || (uid < 0 && !*username))
-        error_setf(err, "container has runAsNonRoot and image will run as root %s", who);
-    else if (uid < 0)
-        error_setf(err,
-                   "container has runAsNonRoot and image has non-numeric user (%s), cannot verify user is non-root %s",
-                   username, who);
-    else if (uid > INT32_MAX) /* some runtimes cut it to 32 bits, which may leave 0 */
-        error_setf(err, "container has runAsNonRoot and image has an invalid user ID (%lld) %s", (long long)uid, who);
-    return uid > 0 && uid <= INT32_MAX;
+    return cri_image_user(&p->kubelet->cri, image, &uid, &username, err) && non_root_check_image(pod, container, uid, username, err);
 }
 
 /* --- postStart --- */
@@ -417,9 +392,8 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cleanup_json cJSON *with_groups = volumes_add_groups(&k->volumes, o->json);
     struct translate_container_input in = {with_groups ? with_groups : o->json, spec, restart_count, image, &env, &mounts, target_id, .users = {0},
                                            .recursive_read_only = runtime_handler_has_recursive_read_only(k, sandbox->handler)};
-    if (target_name && *target_name && !target_id)
-        error_setf(&failure, "unable to find target container %s", target_name);
-    if (failure || !pod_user_namespace(p, o->json, &in.users, &failure) || !service_env(p, o->json, &services, &failure) ||
+    if (!container_check_target(spec, target_id != NULL, &failure) ||
+        !pod_user_namespace(p, o->json, &in.users, &failure) || !service_env(p, o->json, &services, &failure) ||
         !env_build(&downward, spec, k->objects, &services, &env, &failure) ||
         !check_run_as_non_root(p, o->json, spec, image, &failure) || !user_namespace_check_ids(spec, &failure) ||
         !all_mounts(p, o->json, spec, &env, ips, restart_count, &mounts, &failure) ||

@@ -7,7 +7,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
-#include "kubelet/spec/spec.h"
+#include "common/pod/handlers.h"
 #include <pthread.h>
 #include <string.h>
 #include <strings.h>
@@ -32,39 +32,15 @@ void check_argv_clear(struct check_argv *a)
     *a = (struct check_argv){0};
 }
 
-int check_port(const cJSON *port, const cJSON *container)
-{
-    long n = -1;
-    if (cJSON_IsNumber(port)) {
-        n = number_value(port);
-    } else if (cJSON_IsString(port)) {
-        const cJSON *p;
-        cJSON_ArrayForEach(p, json_get(container, "ports"))
-        {
-            if (strcmp(json_str_or(p, "name", ""), port->valuestring) == 0)
-                n = (long)json_int(p, "containerPort", -1);
-        }
-        char *end;
-        if (n < 0) {
-            n = strtol(port->valuestring, &end, 10);
-            if (*end || end == port->valuestring)
-                n = -1;
-        }
-    }
-    return n > 0 && n < 65536 ? (int)n : -1;
-}
-
 /* --- HTTP --- */
 
 bool check_http_from_json(const cJSON *http, const cJSON *container, const char *pod_ip, struct check_http *out,
                           struct error **err)
 {
     *out = (struct check_http){0};
-    int port = check_port(json_get(http, "port"), container);
-    if (port < 0) {
-        error_setf(err, "couldn't find port of httpGet in the container");
+    int port = handler_port(http, "httpGet", container, err);
+    if (port < 0)
         return false;
-    }
     const char *host = json_str(http, "host"), *path = json_str_or(http, "path", "/");
     if (!host || !*host)
         host = pod_ip;

@@ -28,9 +28,6 @@ enum check_result check_http(const struct check_http *c, int64_t timeout_ms, con
 
 enum check_result check_tcp(const char *host, int port, int64_t timeout_ms, struct buf *message);
 
-/* -1 if it is neither a number nor a named port of the container. */
-int check_port(const cJSON *port, const cJSON *container);
-
 struct check_argv {
     const char **items; /* point into the JSON */
     size_t count;

@@ -1,16 +1,6 @@
 #include "kubelet/probe/probe.h"
 #include "common/json/json.h"
 
-const char *probe_field(enum probe_kind k)
-{
-    return k == PROBE_STARTUP ? "startupProbe" : k == PROBE_LIVENESS ? "livenessProbe" : "readinessProbe";
-}
-
-const char *probe_title(enum probe_kind k)
-{
-    return k == PROBE_STARTUP ? "Startup" : k == PROBE_LIVENESS ? "Liveness" : "Readiness";
-}
-
 static int64_t positive(const cJSON *probe, const char *field, int64_t otherwise)
 {
     int64_t v = json_int(probe, field, otherwise);

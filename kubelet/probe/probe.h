@@ -3,11 +3,8 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include "common/pod/handlers.h"
 #include "kubelet/probe/check.h"
-
-enum probe_kind { PROBE_STARTUP, PROBE_LIVENESS, PROBE_READINESS };
-const char *probe_field(enum probe_kind k); /* "startupProbe" */
-const char *probe_title(enum probe_kind k); /* "Startup" */
 
 struct probe_settings {
     int64_t initial_delay_ms, period_ms, timeout_ms;

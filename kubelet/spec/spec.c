@@ -62,29 +62,6 @@ uint64_t container_former_hash(const cJSON *container)
     return h;
 }
 
-void pod_hostname(const cJSON *pod, const char *cluster_domain, struct buf *hostname, struct buf *domain)
-{
-    /* https://kubernetes.io/docs/concepts/workloads/pods/pod-hostname/ */
-    const char *override = json_str(pod, "spec.hostnameOverride");
-    if (override && *override) {
-        buf_adds(hostname, override);
-        return;
-    }
-    const char *name = json_str(pod, "spec.hostname");
-    if (!name || !*name)
-        name = json_str_or(pod, "metadata.name", "");
-    size_t n = strlen(name);
-    if (n > 63) { /* a host name is one DNS label; what is cut off must not leave a separator at the end */
-        n = 63;
-        while (n > 0 && (name[n - 1] == '-' || name[n - 1] == '.'))
-            n--;
-    }
-    buf_add(hostname, name, n);
-    const char *subdomain = json_str(pod, "spec.subdomain");
-    if (subdomain && *subdomain)
-        buf_printf(domain, "%s.%s.svc.%s", subdomain, json_str_or(pod, "metadata.namespace", ""), cluster_domain);
-}
-
 bool pod_has_run(const cJSON *pod)
 {
     const cJSON *statuses = json_path(pod, "status.containerStatuses"), *status;

@@ -10,6 +10,7 @@
 #include "common/pod/containers.h"
 #include "common/pod/downward.h"
 #include "common/pod/resources.h"
+#include "common/pod/sandbox.h"
 
 bool pod_is_critical(const cJSON *pod);
 bool pod_strict_groups(const cJSON *pod); /* no groups that only the image knows */
@@ -24,10 +25,6 @@ int64_t number_value(const cJSON *number);
 uint64_t container_hash(const cJSON *container);
 /* The hash of containers that release skiff.2 or an earlier one has started. */
 uint64_t container_former_hash(const cJSON *container);
-
-/* The hostname inside the pod, and its domain ("" if none). */
-void pod_hostname(const cJSON *pod, const char *cluster_domain, struct buf *hostname,
-                  struct buf *domain);
 
 /* Members that a pod's volume gets from its claim's PersistentVolume. */
 #define VOLUME_PV            "pv" /* its name */

@@ -6,55 +6,11 @@
 #include "common/base/mem.h"
 #include "common/base/number.h"
 #include "common/base/text.h"
-#include "common/client/kube_client.h"
 #include "common/json/json.h"
+#include "common/pod/claims.h"
 #include "kubelet/files/volume_dirs.h"
 #include "kubelet/volume/type.h"
 #include "kubelet/volume/volume.h"
-
-static cJSON *fetch(const struct volume_node *n, const char *resource, const char *ns,
-                    const char *name, struct error **err)
-{
-    cleanup_free char *path = kube_path_new("v1", resource, ns, name, NULL);
-    cJSON *object;
-    kubelet_api_ask(n->api, "GET", path, NULL, &object, err);
-    return object;
-}
-
-static bool check_claim(const struct pod_volume *v, const cJSON *claim, struct error **err)
-{
-    if (json_get(v->declared, "ephemeral") && !claim_is_of_pod(claim, v->pod))
-        error_setf(err, "PVC was not created for pod %s/%s (pod is not owner)",
-                   json_str_or(v->pod, "metadata.namespace", ""),
-                   json_str_or(v->pod, "metadata.name", ""));
-    else if (v->is_starting && json_str(claim, "metadata.deletionTimestamp") &&
-             !json_has_str(json_path(claim, "metadata.finalizers"), "kubernetes.io/pvc-protection"))
-        error_setf(err, "PVC is being deleted");
-    else if (!claim_is_bound(claim) || !same_text(json_str_or(claim, "status.phase", ""), "Bound"))
-        error_setf(err, "PVC is not bound");
-    else
-        return true;
-    return false;
-}
-
-/* A pod with nodeName has not been through the scheduler, and the same path on another node is
- * another disk. */
-static bool check_node_affinity(const struct pod_volume *v, const cJSON *pv, struct error **err)
-{
-    if (!json_path(pv, "spec.nodeAffinity.required"))
-        return true;
-    const char *name = json_str_or(v->pod, "spec.nodeName", "");
-    cleanup_json cJSON *node = fetch(v->node, "nodes", NULL, name, err);
-    if (!node)
-        return false;
-    if (volume_fits_node(pv, json_path(node, "metadata.labels"), name))
-        return true;
-    error_setf(
-        err,
-        "MountVolume.NodeAffinity check failed for volume \"%s\" : no matching NodeSelectorTerms",
-        json_str_or(pv, "metadata.name", ""));
-    return false;
-}
 
 static cJSON *describe(const cJSON *declared, const cJSON *claim, const cJSON *pv)
 {
@@ -87,34 +43,20 @@ static cJSON *describe(const cJSON *declared, const cJSON *claim, const cJSON *p
 }
 
 /* `saved` is the pod's earlier result, or NULL. It serves while the API server does not answer. */
-static cJSON *resolve_claim(const struct pod_volume *v, const char *name, const cJSON *saved,
-                            struct error **err)
+static cJSON *resolve_claim(const struct pod_volume *v, const cJSON *saved, struct error **err)
 {
+    const struct volume_claim_use use = {v->pod, v->declared, v->is_starting,
+                                         json_str(saved, VOLUME_PV)};
+    cleanup_json cJSON *claim = NULL, *pv = NULL;
     struct error *failure = NULL;
-    cleanup_json cJSON *claim =
-        fetch(v->node, "persistentvolumeclaims", json_str_or(v->pod, "metadata.namespace", ""),
-              name, &failure);
-    if (claim && !check_claim(v, claim, err))
-        return NULL;
-    const char *pv_name = json_str_or(claim, "spec.volumeName", "");
-    cleanup_json cJSON *pv =
-        claim ? fetch(v->node, "persistentvolumes", NULL, pv_name, &failure) : NULL;
-    if (!pv && saved && (!failure || failure->code == 0 || failure->code >= 500)) {
+    if (volume_claim_fetch(v->node->api, &use, &claim, &pv, &failure))
+        return describe(v->declared, claim, pv);
+    if (saved && error_is(failure, CLAIM_UNKNOWN)) {
         error_free(failure);
         return json_dup(saved);
     }
-    if (!pv) {
-        error_wrap(&failure, "failed to fetch %s%s from API server", claim ? "PV " : "PVC",
-                   pv_name);
-        error_move(err, failure);
-        return NULL;
-    }
-    if (!volume_is_bound_to(pv, claim)) {
-        error_setf(err, "PV %s is bound to another claim", pv_name);
-        return NULL;
-    }
-    bool was_mounted = !v->is_starting || same_text(json_str_or(saved, VOLUME_PV, ""), pv_name);
-    return was_mounted || check_node_affinity(v, pv, err) ? describe(v->declared, claim, pv) : NULL;
+    error_move(err, failure);
+    return NULL;
 }
 
 static char *saved_path(const struct volume_node *n, const cJSON *pod, const cJSON *volume)
@@ -140,12 +82,7 @@ cJSON *volume_resolve_for_setup(const struct pod_volume *v, struct error **err)
     cleanup_json cJSON *saved = volume_resolve(v->node, v->pod, v->declared, NULL);
     if (saved && (!v->is_starting || !volume_type_of(v->declared)->is_claim))
         return json_dup(saved);
-    cleanup_free char *name = pod_volume_claim(v->pod, v->declared, NULL);
-    cJSON *resolved = resolve_claim(v, name, saved, err);
-    if (!resolved)
-        error_wrap(err, "error processing PVC %s/%s", json_str_or(v->pod, "metadata.namespace", ""),
-                   name);
-    return resolved;
+    return resolve_claim(v, saved, err);
 }
 
 bool volume_save_resolved(const struct pod_volume *v, struct error **err)

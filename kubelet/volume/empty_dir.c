@@ -21,41 +21,6 @@ char *empty_dir_volumes_path(const struct volume_node *n, const char *uid)
     return mem_printf("%s/volumes/" PLUGIN, pod_dir);
 }
 
-/* The medium "HugePages-2Mi" names its page size. "HugePages" means the only size that the pod
- * requests. */
-char *volume_huge_page_option(const cJSON *pod, const char *medium, struct error **err)
-{
-    const char *named = strncmp(medium, "HugePages-", 10) == 0 ? medium + 10 : NULL;
-    const char *found = NULL;
-    cleanup_pod_containers struct pod_container_list all = {0};
-    pod_containers(pod, &all);
-    for (size_t i = 0; i < all.count; i++) {
-        const cJSON *r;
-        cJSON_ArrayForEach (r, json_path(all.items[i].spec, "resources.requests")) {
-            if (strncmp(r->string, "hugepages-", 10) != 0)
-                continue;
-            const char *size = r->string + 10;
-            if (named && quantity_text_value(size) != quantity_text_value(named))
-                continue;
-            if (found && quantity_text_value(size) != quantity_text_value(found)) {
-                error_setf(
-                    err, "medium: %s can't be used if container requests multiple huge page sizes",
-                    medium);
-                return NULL;
-            }
-            found = size;
-        }
-    }
-    if (!found) {
-        error_setf(
-            err,
-            "medium %s: hugePages storage requested, but there is no resource request for huge pages.",
-            medium);
-        return NULL;
-    }
-    return mem_printf("pagesize=%lld", (long long)quantity_text_value(found));
-}
-
 static bool mount_huge_pages(const char *dir, const cJSON *pod, const char *medium,
                              struct error **err)
 {
@@ -87,12 +52,9 @@ bool empty_dir_create(const struct pod_volume *v, const char *medium, int64_t si
                       struct error **err)
 {
     const char *dir = v->dir;
-    bool is_tmpfs = same_text(medium, "Memory"),
-         is_huge = same_text(medium, "HugePages") || text_after(medium, "HugePages-");
-    if (*medium && !is_tmpfs && !is_huge) {
-        error_setf(err, "unknown storage medium \"%s\"", medium);
+    bool is_tmpfs = same_text(medium, "Memory"), is_huge = *medium && !is_tmpfs;
+    if (!volume_check_medium(v->pod, medium, err))
         return false;
-    }
     if (v->is_starting)
         rmdir(dir); /* if it is empty, an earlier attempt may not have set its permissions */
     if (*medium ? is_mount_point(dir) : access(dir, F_OK) == 0)

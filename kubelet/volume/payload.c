@@ -14,14 +14,13 @@
 
 #define DEFAULT_MODE 0644
 
-/* One key of a ConfigMap or Secret: plain text or base64. False when the key is absent. */
+/* One key of a ConfigMap or Secret: plain text or base64. An absent key is skipped. */
 static bool add_key(const cJSON *object, bool secret, const char *key, const char *path, unsigned mode,
-                    struct payload *out, bool *found, struct error **err)
+                    struct payload *out, struct error **err)
 {
     const char *text = json_map_str(json_get(object, "data"), key);
     const char *binary = secret ? text : json_map_str(json_get(object, "binaryData"), key);
-    *found = text || binary;
-    if (!*found)
+    if (!text && !binary)
         return true;
     cleanup_buf struct buf b = {0};
     if (text && !secret) {
@@ -60,32 +59,28 @@ static bool add_object(const struct pod_volume *v, const cJSON *source, bool sec
         failure = NULL;
         return false;
     }
+    if (!volume_check_items(source, object->json, secret, err))
+        return false;
     const cJSON *items = json_get(source, "items"), *e;
-    bool found;
     if (cJSON_GetArraySize(items)) {
         cJSON_ArrayForEach(e, items)
         {
             const char *key = json_str_or(e, "key", "");
             unsigned mode = (unsigned)json_int(e, "mode", default_mode);
-            if (!add_key(object->json, secret, key, json_str_or(e, "path", ""), mode, out, &found, err))
+            if (!add_key(object->json, secret, key, json_str_or(e, "path", ""), mode, out, err))
                 return false;
-            if (!found && !optional) {
-                error_setf(err, "%s non-existent %s key: %s",
-                           secret ? "references" : "configmap references", secret ? "secret" : "config", key);
-                return false;
-            }
         }
         return true;
     }
     cJSON_ArrayForEach(e, json_get(object->json, "data"))
     {
-        if (!add_key(object->json, secret, e->string, e->string, default_mode, out, &found, err))
+        if (!add_key(object->json, secret, e->string, e->string, default_mode, out, err))
             return false;
     }
     const cJSON *binary = secret ? NULL : json_get(object->json, "binaryData");
     cJSON_ArrayForEach(e, binary)
     {
-        if (!add_key(object->json, secret, e->string, e->string, default_mode, out, &found, err))
+        if (!add_key(object->json, secret, e->string, e->string, default_mode, out, err))
             return false;
     }
     return true;

@@ -54,25 +54,11 @@ static bool make_beneath(int volume, const char *path, struct error **err)
     }
 }
 
-static bool leads_up(const char *path)
-{
-    for (const char *p = path; *p; p += strspn(p, "/")) {
-        size_t n = strcspn(p, "/");
-        if (n == 2 && strncmp(p, "..", 2) == 0)
-            return true;
-        p += n;
-    }
-    return false;
-}
-
 char *subpath_bind(const char *volume_dir, const char *subpath, const char *target, bool volume_is_file,
                    struct error **err)
 {
-    if (*subpath == '/' || leads_up(subpath)) {
-        error_set(err, 0, SUBPATH_INVALID, *subpath == '/' ? "error SubPath `%s` must not be an absolute path"
-                                                           : "unable to provision SubPath `%s`: must not contain '..'", subpath);
+    if (!subpath_check(subpath, err))
         return NULL;
-    }
     cleanup_close int volume = open(volume_dir, O_PATH | O_CLOEXEC | (volume_is_file ? 0 : O_DIRECTORY));
     if (volume < 0 && errno == ENOENT) { /* a hostPath without a type */
         error_set(err, 0, SUBPATH_INVALID, "stat %s: no such file or directory", volume_dir);

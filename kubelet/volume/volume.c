@@ -29,17 +29,6 @@ char *volumes_pod_dir(const struct volume_node *n, const char *uid)
     return mem_printf("%s/pods/%s", n->root_dir, uid);
 }
 
-const cJSON *volume_find(const cJSON *pod, const char *name)
-{
-    const cJSON *v;
-    cJSON_ArrayForEach(v, json_path(pod, "spec.volumes"))
-    {
-        if (strcmp(json_str_or(v, "name", ""), name) == 0)
-            return v;
-    }
-    return NULL;
-}
-
 /* "kubernetes.io/secret", or "kubernetes.io/csi:DRIVER". The caller frees it. */
 static char *plugin_label(const cJSON *volume)
 {
@@ -72,45 +61,13 @@ char *volume_directory(const struct volume_node *n, const cJSON *pod, const cJSO
                       json_str_or(volume, VOLUME_PV, json_str_or(volume, "name", "")));
 }
 
-/* By a container, in its volumeMounts or volumeDevices. */
-static bool is_listed(const cJSON *pod, const char *list, const char *volume)
-{
-    cleanup_pod_containers struct pod_container_list all = {0};
-    pod_containers(pod, &all);
-    for (size_t i = 0; i < all.count; i++) {
-        const cJSON *m;
-        cJSON_ArrayForEach(m, json_get(all.items[i].spec, list))
-        {
-            if (strcmp(json_str_or(m, "name", ""), volume) == 0)
-                return true;
-        }
-    }
-    return false;
-}
-
-static bool mode_fits(const cJSON *pod, const cJSON *volume, struct error **err)
-{
-    bool block = json_bool(volume, VOLUME_BLOCK, false);
-    const char *name = json_str_or(volume, "name", ""), *wrong = block ? "volumeMounts" : "volumeDevices";
-    if (!is_listed(pod, wrong, name))
-        return true;
-    error_setf(err, "volume %s has volumeMode %s, but is specified in %s", name, block ? "Block" : "Filesystem", wrong);
-    return false;
-}
-
-static bool is_used(const cJSON *pod, const cJSON *volume)
-{
-    const char *name = json_str_or(volume, "name", "");
-    return is_listed(pod, "volumeMounts", name) || is_listed(pod, "volumeDevices", name);
-}
-
 void volumes_count(const struct volume_node *n, const cJSON *pod,
                    void (*count)(void *userdata, const char *plugin, bool present), void *userdata)
 {
     const cJSON *v;
     cJSON_ArrayForEach(v, json_path(pod, "spec.volumes"))
     {
-        if (!is_used(pod, v))
+        if (!volume_is_used(pod, v))
             continue;
         cleanup_json cJSON *volume = volume_resolve(n, pod, v, NULL);
         cleanup_free char *plugin = plugin_label(volume), *dir = volume ? volume_directory(n, pod, volume) : NULL;
@@ -147,7 +104,7 @@ static void warn_of_repeated_claim(const struct pod_volume *v)
 {
     const char *claim = json_str(v->declared, "persistentVolumeClaim.claimName");
     for (const cJSON *other = v->declared->next; other && claim; other = other->next)
-        if (same_text(json_str_or(other, "persistentVolumeClaim.claimName", ""), claim) && is_used(v->pod, other))
+        if (same_text(json_str_or(other, "persistentVolumeClaim.claimName", ""), claim) && volume_is_used(v->pod, other))
             v->node->api->event(v->node->api->userdata, v->pod, NULL, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
                                 "Two volumes of the pod name the same claim. In Kubernetes 1.34, the pod would stay in ContainerCreating.");
 }
@@ -169,7 +126,7 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
         const char *name = json_str_or(v, "name", "");
         const struct volume_type *declared = volume_type_of(v);
         bool is_set_up_elsewhere = declared->plugin && !declared->setup;
-        if (is_set_up_elsewhere || !is_used(pod, v))
+        if (is_set_up_elsewhere || !volume_is_used(pod, v))
             continue;
         int64_t began_us = time_monotonic_us();
         cleanup_error struct error *failure = NULL;
@@ -180,7 +137,7 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
         const struct volume_type *type = volume_type_of(volume);
         if (volume && !type->setup) {
             error_setf(&failure, "the volume's source is not supported by this node");
-        } else if (volume && mode_fits(pod, volume, &failure)) {
+        } else if (volume && volume_check_mode(pod, volume, json_bool(volume, VOLUME_BLOCK, false), &failure)) {
             cleanup_free char *dir = volume_directory(n, pod, volume);
             subject.resolved = volume;
             subject.dir = dir;
@@ -273,9 +230,8 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
             return false;
         }
         cleanup_free char *absolute = mem_printf("%s%s", *path == '/' ? "" : "/", path);
-        const char *subpath = json_str(m, "subPath"), *expression = json_str(m, "subPathExpr");
-        cleanup_free char *expanded = NULL;
-        if (expression && *expression && !(subpath = expanded = env_expand_required(expression, env, err)))
+        cleanup_free char *subpath = mount_subpath(m, env, err);
+        if (!subpath)
             return false;
         cleanup_free char *dir = volume_directory(n, pod, volume);
         const struct pod_volume subject = {.node = n, .pod = pod, .declared = of_pod, .resolved = volume, .dir = dir};
@@ -287,7 +243,7 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
         cleanup_free char *host = type->mount_source ? type->mount_source(&subject, err) : mem_strdup(dir);
         if (!host)
             return false;
-        if (subpath && *subpath) {
+        if (*subpath) {
             cleanup_free char *target = mem_printf("%s/pods/%s/volume-subpaths/%s/%s/%d", n->root_dir, uid,
                                                    json_str_or(volume, VOLUME_PV, name), container_name, index);
             cleanup_error struct error *failure = NULL;
@@ -301,7 +257,7 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
         }
         bool readonly = json_bool(m, "readOnly", false) || is_read_only(volume);
         translate_mounts_add(out, host, absolute, readonly, json_str(m, "mountPropagation"));
-        out->items[out->count - 1].of_api = type->has_api_content && !(subpath && *subpath);
+        out->items[out->count - 1].of_api = type->has_api_content && !*subpath;
         out->items[out->count - 1].recursive = mount_asks_recursive_read_only(m);
         out->items[out->count - 1].keeps_ids = type->keeps_ids;
     }

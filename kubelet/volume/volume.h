@@ -6,6 +6,7 @@
 #include "common/pod/kubelet_api.h"
 #include "kubelet/cri/translate.h"
 #include "common/pod/env.h"
+#include "common/pod/volume_checks.h"
 #include "kubelet/spec/spec.h"
 
 struct cri;
@@ -45,8 +46,6 @@ cJSON *volumes_add_groups(const struct volume_node *n, const cJSON *pod);
 /* A volume that is an image is mounted once for the whole life of its pod. image: the id of one
  * that the runtime has. */
 bool volume_is_image(const cJSON *volume);
-const cJSON *volume_find(const cJSON *pod,
-                         const char *name); /* NULL: the pod has none of that name */
 bool image_volume_mounted(const struct volume_node *n, const cJSON *pod, const cJSON *volume);
 bool image_volume_setup(const struct volume_node *n, const cJSON *pod, const cJSON *volume,
                         const char *image, struct error **err);
@@ -86,12 +85,8 @@ void volume_remember_disk(const struct volume_node *n, const char *path);
  * bytes, or 0. */
 bool empty_dir_create(const struct pod_volume *v, const char *medium, int64_t size_limit,
                       struct error **err);
-/* The mount option of an emptyDir whose medium is huge pages, caller frees; NULL: the pod does not
- * ask for such pages. */
-char *volume_huge_page_option(const cJSON *pod, const char *medium, struct error **err);
 /* Binds <volume>/<subpath>, which must stay inside of the volume, to a path that is safe to hand to
- * the runtime (caller frees). An error may have one of these reasons. */
-#define SUBPATH_INVALID     "Invalid"
+ * the runtime (caller frees). An error may have this reason, or SUBPATH_INVALID. */
 #define SUBPATH_NOT_CREATED "NotCreated"
 char *subpath_bind(const char *volume_dir, const char *subpath, const char *target,
                    bool volume_is_file, struct error **err);

@@ -176,7 +176,7 @@ START_TEST(ports)
     } cases[] = {{"80", 80}, {"\"web\"", 8080}, {"\"81\"", 81}, {"\"none\"", -1}, {"0", -1}, {"70000", -1}, {"null", -1}, {"\"\"", -1}};
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         cleanup_json cJSON *p = parse(cases[i].json);
-        ck_assert_int_eq(check_port(p, c), cases[i].want);
+        ck_assert_int_eq(handler_find_port(p, c), cases[i].want);
     }
 }
 END_TEST
