@@ -5,6 +5,8 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/pod/image_name.h"
+#include "common/pod/handlers.h"
+#include "common/pod/volume_checks.h"
 #include "hollow-nodes/hollow.h"
 #include "hollow-nodes/simulation.h"
 
@@ -87,8 +89,11 @@ void container_stop(struct pod_step *step, struct container *container,
 {
     if (!container_is_running(container))
         return;
-    if (!container->stopping_ms)
+    if (!container->stopping_ms) {
         event_post(step->pod, wanted, "Normal", "Killing", "Stopping container %s", wanted->name);
+        if (!hook_check(json_path(wanted->spec, "lifecycle.preStop"), wanted->spec, NULL))
+            event_post(step->pod, wanted, "Warning", "FailedPreStopHook", "PreStopHook failed");
+    }
     exit_after_signal(step, container, wanted);
 }
 
@@ -117,16 +122,36 @@ static bool resize_needs_restart(const struct container *container, const cJSON 
     return false;
 }
 
+static bool can_probe(const struct pod_step *step, struct container *container,
+                      const struct pod_container *wanted, enum probe_kind kind)
+{
+    cleanup_error struct error *err = NULL;
+    if (!settings.for_tests ||
+        probe_check(json_get(wanted->spec, probe_field(kind)), wanted->spec, &err))
+        return true;
+    if (!(container->broken_probes & 1U << kind))
+        event_post(step->pod, wanted, "Warning", "Unhealthy", "%s probe errored: %s",
+                   probe_title(kind), err->message);
+    container->broken_probes |= 1U << kind;
+    return false;
+}
+
+/* A probe that cannot be run has no result, so it neither succeeds nor restarts the container. */
 static void probe(struct pod_step *step, struct container *container,
                   const struct pod_container *wanted)
 {
+    container->started = can_probe(step, container, wanted, PROBE_STARTUP);
+    if (!container->started)
+        return;
+    can_probe(step, container, wanted, PROBE_LIVENESS);
+    if (!can_probe(step, container, wanted, PROBE_READINESS))
+        return;
     const struct behavior *behavior = behavior_of(step, wanted);
     bool ready = !behavior->never_ready &&
                  step_is_due(step, container->last.started_at / NS_PER_MS + behavior->ready_ms);
     if (!ready && !container->is_failing_probes)
         event_post(step->pod, wanted, "Warning", "Unhealthy", "Readiness probe failed: simulated");
     container->is_failing_probes = !ready;
-    container->started = true;
     container->ready = ready;
 }
 
@@ -197,31 +222,38 @@ static bool fail_to_pull(struct pod_step *step, struct container *container,
     return true;
 }
 
+static bool check_image_name(const struct pod_step *step, struct container *container,
+                             const struct pod_container *wanted, const char *image, bool of_volume)
+{
+    cleanup_error struct error *err = NULL;
+    if (image_name_check(image, &err))
+        return true;
+    if (set_waiting(container, err->reason, mem_strdup(err->message))) {
+        event_post(step->pod, of_volume ? NULL : wanted, "Warning", "InspectFailed", "%s",
+                   err->message);
+        event_post(step->pod, wanted, "Warning", "Failed", "Error: %s", err->reason);
+    }
+    return false;
+}
+
 static bool has_image(struct pod_step *step, struct container *container,
                       const struct pod_container *wanted)
 {
-    const char *image = json_str_or(wanted->spec, "image", ""), *event = NULL;
-    bool is_new;
-    cleanup_free char *problem = image_name_problem(image);
-    if (problem) {
-        event = "InspectFailed";
-        is_new = set_waiting(
-            container, "InvalidImageName",
-            mem_printf(
-                "Failed to apply default image tag \"%s\": couldn't parse image name \"%s\": %s",
-                image, image, problem));
-    } else if (!behavior_of(step, wanted)->missing_image) {
+    const char *image = json_str_or(wanted->spec, "image", "");
+    if (!check_image_name(step, container, wanted, image, false))
+        return false;
+    if (!behavior_of(step, wanted)->missing_image)
         return true;
-    } else if (same_text(json_str_or(wanted->spec, "imagePullPolicy", ""), "Never")) {
-        event = "ErrImageNeverPull";
-        is_new = set_waiting(
-            container, event,
-            mem_printf("Container image \"%s\" is not present with pull policy of Never", image));
-    } else {
-        is_new = fail_to_pull(step, container, wanted, image);
-    }
-    if (is_new && event)
-        event_post(step->pod, wanted, "Warning", event, "%s", container->waiting_message);
+    bool never = same_text(json_str_or(wanted->spec, "imagePullPolicy", ""), "Never");
+    bool is_new =
+        never ? set_waiting(
+                    container, "ErrImageNeverPull",
+                    mem_printf("Container image \"%s\" is not present with pull policy of Never",
+                               image))
+              : fail_to_pull(step, container, wanted, image);
+    if (is_new && never)
+        event_post(step->pod, wanted, "Warning", container->waiting_reason, "%s",
+                   container->waiting_message);
     if (is_new)
         event_post(step->pod, wanted, "Warning", "Failed", "Error: %s", container->waiting_reason);
     return false;
@@ -254,15 +286,44 @@ static bool get_image(struct pod_step *step, struct container *container,
     return true;
 }
 
+static bool has_volume_images(const struct pod_step *step, struct container *container,
+                              const struct pod_container *wanted)
+{
+    const cJSON *mount;
+    cJSON_ArrayForEach (mount, json_get(wanted->spec, "volumeMounts")) {
+        const cJSON *source =
+            json_get(volume_find(step->pod, json_str_or(mount, "name", "")), "image");
+        if (source &&
+            !check_image_name(step, container, wanted, json_str_or(source, "reference", ""), true))
+            return false;
+    }
+    return true;
+}
+
 static bool has_config(struct pod_step *step, struct container *container,
                        const struct pod_container *wanted)
 {
-    cleanup_error struct error *missing = NULL;
-    if (!step->bad_annotation && references_check_variables(step, wanted->spec, &missing))
+    cleanup_error struct error *refusal = NULL;
+    if (settings.for_tests && !has_volume_images(step, container, wanted))
+        return false;
+    if (!step->bad_annotation &&
+        (!settings.for_tests || references_check_container(step, wanted->spec, &refusal)))
         return true;
-    const struct error *why = missing ? missing : step->bad_annotation;
-    if (why && set_waiting(container, "CreateContainerConfigError", mem_strdup(why->message)))
-        event_post(step->pod, wanted, "Warning", "Failed", "Error: %s", why->message);
+    const char *why = error_message(refusal ? refusal : step->bad_annotation);
+    if (set_waiting(container, "CreateContainerConfigError", mem_strdup(why)))
+        event_post(step->pod, wanted, "Warning", "Failed", "Error: %s", why);
+    return false;
+}
+
+/* The exit code is not 0, which would let a Job succeed. */
+static bool run_post_start(const struct pod_step *step, struct container *container,
+                           const struct pod_container *wanted)
+{
+    if (hook_check(json_path(wanted->spec, "lifecycle.postStart"), wanted->spec, NULL))
+        return true;
+    event_post(step->pod, wanted, "Warning", "FailedPostStartHook", "PostStartHook failed");
+    event_post(step->pod, wanted, "Normal", "Killing", "FailedPostStartHook");
+    container_end_run(step, container, KILLED, NULL);
     return false;
 }
 
@@ -282,6 +343,8 @@ static void start(struct pod_step *step, struct container *container,
     event_post(step->pod, wanted, "Normal", "Started", "Started container %s", wanted->name);
     container_begin_run(step, container, wanted);
     step->changed = true;
+    if (!run_post_start(step, container, wanted))
+        return;
     /* One that fails at once is never reported as ready, which would let a rollout succeed. */
     if (choose_ending(step, container, wanted) >= END_CRASH && exit_if_due(step, container, wanted))
         return;

@@ -6,12 +6,6 @@
 
 enum { FIRST_RETRY_MS = 5, LAST_RETRY_MS = 2000 };
 
-struct follower {
-    struct informer *informer;
-    struct workqueue *queue;
-    follow_fn *sync;
-};
-
 static void enqueue(void *queue, enum informer_event event, const struct kube_object *old,
                     const struct kube_object *object)
 {
@@ -32,13 +26,11 @@ static void *run_follower(void *argument)
     return NULL;
 }
 
-bool follow(const char *resource, const char *fields, follow_fn *sync, struct error **err)
+bool follow(struct follower *follower, const char *resource, const char *fields, struct error **err)
 {
-    struct follower *follower = mem_alloc(sizeof *follower);
     follower->informer = informer_new(&(struct informer_options){
         .client = client_admin(), .api_version = "v1", .resource = resource, .fields = fields});
     follower->queue = workqueue_new(resource, FIRST_RETRY_MS, LAST_RETRY_MS);
-    follower->sync = sync;
     informer_add_handler(follower->informer, enqueue, follower->queue);
     informer_start(follower->informer);
     return thread_start_detached(run_follower, follower, err);

@@ -11,7 +11,10 @@
 #include "common/http/http_reader.h"
 #include "common/json/json.h"
 #include "common/client/kube_client.h"
+#include "common/client/kube_object.h"
 #include "common/base/strmap.h"
+
+#define PODS_OF_NODE "/api/v1/pods?fieldSelector=spec.nodeName%%3D%s"
 
 struct settings {
     char *kubeconfig, *prefix, *token_prefix;
@@ -80,6 +83,8 @@ bool pod_bind(const cJSON *pod);
 
 /* --- watch.c --- */
 bool watches_start(struct error **err);
+/* Starts the informer of --shared-watch and --bind, unless it runs already. */
+void watch_all_pods(void);
 /* Has the node's worker list its pods and watch them. */
 void watch_node(struct node *node);
 /* Has all its pods synced again. */
@@ -92,10 +97,18 @@ void watches_reconnect(void);
 /* --- follow.c --- */
 /* Gets NULL for an object that is gone. Returns false to be called again after a back-off. */
 typedef bool follow_fn(const char *key, const cJSON *object);
-/* Calls `sync`, on a thread of its own, for each object of a core resource and after each change.
- */
-bool follow(const char *resource, const char *fields, follow_fn *sync, struct error **err);
+struct follower {
+    struct informer *informer;
+    struct workqueue *queue;
+    follow_fn *sync;
+};
+/* Calls its `sync`, on a thread of its own, for each object of a core resource and after each
+ * change. Sets the other members. */
+bool follow(struct follower *follower, const char *resource, const char *fields,
+            struct error **err);
 
 /* --- outage.c, volumes.c --- */
 bool outages_start(struct error **err);
+/* A reference to the cached Node, or NULL. */
+struct kube_object *node_object(const struct node *node);
 bool volumes_start(struct error **err);

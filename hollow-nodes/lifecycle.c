@@ -6,6 +6,7 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/program/features.h"
+#include "common/pod/admission.h"
 
 #define DEADLINE_MESSAGE "Pod was active on the node longer than the specified deadline"
 enum { FIRST_ADDRESS = 2, LAST_ADDRESS = 254 };
@@ -14,6 +15,7 @@ struct pod *lifecycle_new(struct node *node, const cJSON *pod)
 {
     struct pod *state = mem_alloc(sizeof *state);
     const char *last_byte = strrchr(json_str_or(pod, "status.podIP", ""), '.');
+    state->is_admitted = json_str(pod, "status.startTime") != NULL;
     state->has_sandbox = last_byte && !pod_is_terminal(pod);
     if (state->has_sandbox && !pod_host_network(pod))
         state->address = (int)strtol(last_byte + 1, NULL, 10) & 255;
@@ -25,13 +27,14 @@ void lifecycle_release(struct node *node, struct pod *state)
 {
     node->address_used[state->address] = false;
     state->address = 0;
-    state->has_sandbox = false;
+    state->has_sandbox = state->holds_resources = false;
 }
 
 void lifecycle_free(struct node *node, struct pod *state)
 {
     lifecycle_release(node, state);
     strmap_clear(&state->containers, container_free);
+    error_free(state->rejection);
     free(state);
 }
 
@@ -45,9 +48,9 @@ static bool hash_has_changed(uint64_t *hash, const char *text)
 static bool create_sandbox(struct node *node, struct pod *state, struct pod_step *step)
 {
     cleanup_error struct error *err = NULL;
-    state->has_sandbox = references_check_volumes(step, &err);
-    if (err && hash_has_changed(&state->mount_error, err->message))
-        event_post(step->pod, NULL, "Warning", "FailedMount", "%s", err->message);
+    state->has_sandbox = !settings.for_tests || references_check_pod(step, &err);
+    if (err && hash_has_changed(&state->sandbox_error, err->message))
+        event_post(step->pod, NULL, "Warning", err->reason, "%s", err->message);
     if (!state->has_sandbox || pod_host_network(step->pod))
         return state->has_sandbox;
     state->address = FIRST_ADDRESS;
@@ -126,6 +129,9 @@ static void follow_annotation(struct pod *state, const struct pod_step *step)
 void lifecycle_advance(struct node *node, struct pod *state, struct pod_step *step)
 {
     const cJSON *pod = step->pod;
+    if (state->rejection)
+        return;
+    step->containers = &state->containers;
     cleanup_pod_containers struct pod_container_list all = {0};
     pod_containers(pod, &all);
     follow_annotation(state, step);
@@ -150,8 +156,21 @@ static void add_pod_resources(cJSON *status, const cJSON *resources)
         json_set(status, "resources", json_dup(resources));
 }
 
+static cJSON *rejected_status(const cJSON *pod, const struct error *rejection)
+{
+    cleanup_free char *message = mem_printf(ADMISSION_REJECTED "%s", rejection->message);
+    return status_compute(&(struct status_input){.pod = pod,
+                                                 .old_status = json_get(pod, "status"),
+                                                 .rejected = true,
+                                                 .end_reason = rejection->reason,
+                                                 .end_message = message,
+                                                 .now = time_now_seconds()});
+}
+
 cJSON *lifecycle_status(const struct node *node, const struct pod *state, const cJSON *pod)
 {
+    if (state->rejection)
+        return rejected_status(pod, state->rejection);
     size_t count = state->containers.count;
     cleanup_free struct container_progress *progress = mem_alloc(count * sizeof *progress);
     cleanup_free struct runtime_container *items = mem_alloc(2 * count * sizeof *items);

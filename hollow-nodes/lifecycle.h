@@ -1,5 +1,6 @@
 /* A simulated pod: the order in which its containers start and stop, and its status. */
 #pragma once
+#include "common/pod/resources.h"
 #include "hollow-nodes/hollow.h"
 #include "hollow-nodes/simulation.h"
 
@@ -7,7 +8,11 @@ struct pod {
     struct strmap containers; /* by name */
     int address;              /* its last byte; 0 for none */
     bool has_sandbox, is_ending, is_past_deadline;
-    uint64_t annotation, mount_error; /* hashes, to notice a change */
+    uint64_t annotation, sandbox_error; /* hashes, to notice a change */
+
+    bool is_admitted, holds_resources;
+    struct pod_resources requests;
+    struct error *rejection; /* or NULL */
 
     uint64_t version; /* the newest resourceVersion that was seen or written */
     bool is_removed;
@@ -21,3 +26,8 @@ void lifecycle_advance(struct node *node, struct pod *state, struct pod_step *st
 cJSON *lifecycle_status(const struct node *node, const struct pod *state, const cJSON *pod);
 /* Takes the pod's address back. */
 void lifecycle_release(struct node *node, struct pod *state);
+
+/* --- admit.c --- */
+/* Admits or rejects a new pod, and notes what any pod holds. Returns false if the API has failed.
+ */
+bool admit_pod(const struct node *node, struct pod *state, const cJSON *pod);

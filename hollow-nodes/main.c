@@ -34,7 +34,7 @@ static const struct flag flags[] = {
     {"loopback", FLAG_BOOL, &settings.loopback,
      "Give the nodes loopback addresses, so that requests for logs stay on this machine"},
     {"for-tests", FLAG_BOOL, &settings.for_tests,
-     "Also post Events, wait for ConfigMaps, provision volumes and obey the nodes' annotations"},
+     "Also post Events, refuse what a kubelet would, provision volumes and obey Nodes' annotations"},
     FEATURE_FLAGS,
     {0}};
 
@@ -58,8 +58,11 @@ static bool start(struct error **err)
         return false;
     if (settings.for_tests)
         events_start();
-    return watches_start(err) && heartbeats_start(err) &&
-           (!settings.for_tests || (outages_start(err) && volumes_start(err)));
+    if (!watches_start(err) || (settings.for_tests && !(outages_start(err) && volumes_start(err))))
+        return false;
+    if (settings.shared_watch || settings.bind)
+        watch_all_pods();
+    return heartbeats_start(err);
 }
 
 static void wait_until_ready(void)

@@ -5,6 +5,7 @@
 #include "common/api/conditions.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/client/informer.h"
 #include "hollow-nodes/hollow.h"
 #include "hollow-nodes/simulation.h"
 
@@ -46,8 +47,17 @@ static bool sync_node(const char *name, const cJSON *object)
     return true;
 }
 
+static struct follower follower = {.sync = sync_node};
+
+struct kube_object *node_object(const struct node *node)
+{
+    return informer_get(follower.informer, node->name);
+}
+
 bool outages_start(struct error **err)
 {
-    return follow("nodes", "metadata.annotations status.conditions.type status.conditions.status",
-                  sync_node, err);
+    return follow(
+        &follower, "nodes",
+        "metadata.annotations metadata.labels spec.taints status.allocatable status.conditions.type status.conditions.status",
+        err);
 }

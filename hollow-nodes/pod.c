@@ -11,7 +11,7 @@ enum { RETRY_MS = 200, REFUSED_RETRY_MS = 5000 };
 const char pod_fields[] =
     "metadata.name metadata.namespace metadata.uid metadata.resourceVersion metadata.generation "
     "metadata.annotations metadata.deletionTimestamp metadata.deletionGracePeriodSeconds "
-    "metadata.ownerReferences.kind spec -spec.tolerations status";
+    "metadata.ownerReferences.kind spec status";
 
 char *pod_path(const cJSON *pod, const char *subresource)
 {
@@ -116,7 +116,10 @@ void pod_sync(struct node *node, cJSON *pod)
     }
     json_set_str(pod, "apiVersion", "v1"); /* for Events */
     json_set_str(pod, "kind", "Pod");
-    simulate(node, pod, state);
+    if (!settings.for_tests || admit_pod(node, state, pod))
+        simulate(node, pod, state);
+    else
+        watch_wake_pod(pod, RETRY_MS);
 }
 
 void pod_forget(struct node *node, const cJSON *pod)

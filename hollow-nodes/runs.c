@@ -112,6 +112,7 @@ void container_begin_run(const struct pod_step *step, struct container *containe
     cJSON_Delete(container->resources);
     container->resources = json_dup(json_get(wanted->spec, "resources"));
     container->waiting_reason = NULL;
+    container->broken_probes = 0;
     container->replaced = container->is_failing_probes = false;
     container->starting_ms = container->stopping_ms = container->pull_failed_ms = 0;
 }

@@ -1,6 +1,7 @@
 /* The containers of a simulated pod. They stand in for the container runtime and the probes, and
  * the kubelet's own code (common/pod/) turns them into a status. Times are of the wall clock. */
 #pragma once
+#include "common/base/strmap.h"
 #include "common/pod/backoff.h"
 #include "common/pod/status.h"
 #include "hollow-nodes/behavior.h"
@@ -15,8 +16,9 @@ struct container {
     const char *waiting_reason;
     char *waiting_message;
     bool started, ready, is_failing_probes;
-    bool replaced;   /* it was stopped in order to start again */
-    int64_t endings; /* how often it has ended as the annotation asks */
+    unsigned broken_probes; /* those that were reported, as bits by enum probe_kind */
+    bool replaced;          /* it was stopped in order to start again */
+    int64_t endings;        /* how often it has ended as the annotation asks */
     int64_t starting_ms, stopping_ms, pull_failed_ms; /* since when; 0 if it is not */
     struct backoff restarts, pulls;
 };
@@ -24,6 +26,7 @@ struct container {
 /* One step in the life of a pod. */
 struct pod_step {
     const cJSON *pod;
+    const struct strmap *containers; /* by name */
     struct behavior behavior;
     const struct error *bad_annotation;
     int64_t now_ms;
@@ -67,10 +70,11 @@ void container_end_run(const struct pod_step *step, struct container *container,
                        const char *reason);
 
 /* --- references.c --- */
-/* Whether the ConfigMaps and Secrets exist that the pod's volumes, or a container's variables,
- * need. If not, the pod is woken again, and *err is set unless the API has failed. */
-bool references_check_volumes(struct pod_step *step, struct error **err);
-bool references_check_variables(struct pod_step *step, const cJSON *container, struct error **err);
+/* Whether a kubelet would create the pod's sandbox. An error has the reason and the message of its
+ * Event. If the outcome depends on other objects, the pod is woken again. */
+bool references_check_pod(struct pod_step *step, struct error **err);
+/* The same for a container; an error is a CreateContainerConfigError. */
+bool references_check_container(struct pod_step *step, const cJSON *container, struct error **err);
 
 /* --- events.c --- */
 void events_start(void);

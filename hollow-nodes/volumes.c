@@ -69,6 +69,7 @@ static bool sync_volume(const char *name, const cJSON *volume)
 
 bool volumes_start(struct error **err)
 {
-    return follow("persistentvolumeclaims", NULL, sync_claim, err) &&
-           follow("persistentvolumes", NULL, sync_volume, err);
+    static struct follower claims = {.sync = sync_claim}, volumes = {.sync = sync_volume};
+    return follow(&claims, "persistentvolumeclaims", NULL, err) &&
+           follow(&volumes, "persistentvolumes", NULL, err);
 }

@@ -15,7 +15,6 @@
 #include "common/base/timefmt.h"
 #include "hollow-nodes/hollow.h"
 
-#define PODS_OF_NODE "/api/v1/pods?fieldSelector=spec.nodeName%%3D%s"
 enum { WORKERS = 16, BINDERS = 4, RETRY_MS = 200, EVENTS = 256, READ_SIZE = 16384 };
 enum job_type { CONNECT, RESYNC, SYNC, FORGET, BIND };
 
@@ -279,6 +278,12 @@ static void start_informer(void)
     informer_start(informer);
 }
 
+void watch_all_pods(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, start_informer);
+}
+
 /* --- timers --- */
 
 static struct workqueue *timers; /* of pods' paths */
@@ -349,6 +354,7 @@ bool watches_start(struct error **err)
 {
     timers = workqueue_new("timers", RETRY_MS, RETRY_MS);
     json_fields_add(&fields, pod_fields);
+    json_fields_add(&fields, settings.for_tests ? "metadata.labels" : "-spec.tolerations");
     json_fields_add(&event_fields, "type");
     json_fields_add_below(&event_fields, "object", &fields);
     if ((epoll_fd = epoll_create1(EPOLL_CLOEXEC)) < 0) {
@@ -361,8 +367,6 @@ bool watches_start(struct error **err)
         if (!thread_start_detached(run_worker, &workers[i], err))
             return false;
     }
-    if (settings.shared_watch || settings.bind)
-        start_informer();
     return thread_start_detached(read_watches, NULL, err) &&
            thread_start_detached(run_timers, NULL, err);
 }

@@ -37,6 +37,17 @@ pod never-pull ErrImageNeverPull missing-image 'image: absent, imagePullPolicy: 
 pod bad-image InvalidImageName '' 'image: Capital'
 pod no-variable CreateContainerConfigError '' "$serves, envFrom: [{configMapRef: {name: late}}]"
 pod no-volume ContainerCreating missing-config=wait "$serves, volumeMounts: [{name: keys, mountPath: /keys}]" 'volumes: [{name: keys, secret: {secretName: absent}}]'
+pod empty-tag InvalidImageName '' 'image: "shop:"'
+pod bad-volume-image InvalidImageName '' "$serves, volumeMounts: [{name: v, mountPath: /v}]" 'volumes: [{name: v, image: {reference: "data:"}}]'
+pod root CreateContainerConfigError '' "$serves, securityContext: {runAsNonRoot: true}" 'securityContext: {runAsUser: 0}'
+pod probe-port '0/1 +Running' '' "$serves, readinessProbe: {httpGet: {port: http}}"
+pod startup-port '0/1 +Running' '' "$serves, startupProbe: {tcpSocket: {port: http}}"
+pod hook-port Error '' "$(runs 'sleep 9999'), lifecycle: {postStart: {httpGet: {port: http}}}" "$never, terminationGracePeriodSeconds: 1"
+pod subpath CreateContainerConfigError '' "$serves, volumeMounts: [{name: v, mountPath: /v, subPathExpr: '\$(A)'}]" 'volumes: [{name: v}]'
+pod medium ContainerCreating '' "$serves, volumeMounts: [{name: v, mountPath: /v}]" 'volumes: [{name: v, emptyDir: {medium: memory}}]'
+pod long-name ContainerCreating '' "$serves" "setHostnameAsFQDN: true, subdomain: $(printf 'a%.0s' {1..40})"
+pod sysctl SysctlForbidden '' "$serves" 'securityContext: {sysctls: [{name: kernel.msgmax, value: "1"}]}'
+pod windows PodOSNotSupported '' "$serves" 'os: {name: windows}'
 for name in marked deadline new-image debugged; do pod $name Running '' "$serves"; done
 finalizer=example.com/keep pod deleted Running '' "$serves"
 finalizer=example.com/keep pod killed Running slow-stop=1m "$(runs 'sleep 9999')" 'terminationGracePeriodSeconds: 1'
