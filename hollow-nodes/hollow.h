@@ -15,6 +15,7 @@
 #include "common/base/strmap.h"
 
 #define PODS_OF_NODE "/api/v1/pods?fieldSelector=spec.nodeName%%3D%s"
+enum { NODES_MAX = 32768, LEASE_MS = 10000 };
 
 struct settings {
     char *kubeconfig, *prefix, *token_prefix;
@@ -24,7 +25,7 @@ struct settings {
 extern struct settings settings;
 
 struct node {
-    int index;
+    int index; /* at least settings.nodes if a test has added it */
     char *name;
     atomic_bool registered, silent;
     atomic_bool must_report; /* its status is due now */
@@ -34,6 +35,7 @@ struct node {
 
     /* Of its heartbeat thread. */
     char *uid, *lease_version;
+    int64_t lease_due_ms; /* only if it was added; monotonic */
 
     /* Of its worker. */
     struct strmap pods; /* by uid */
@@ -67,6 +69,12 @@ bool heartbeats_start(struct error **err);
 /* NULL if it is not one of ours. */
 struct node *node_named(const char *name);
 bool node_report_ready(const struct node *node);
+bool node_renew_lease(struct node *node);
+/* The status that a node registers with. The caller frees it. */
+cJSON *node_default_status(const struct node *node);
+/* Adds the object's resourceVersion to the patch, so it fails if the Node has changed since.
+ * `subresource` may be NULL. */
+bool node_patch(const cJSON *object, const char *subresource, cJSON *patch);
 /* "10.x.y": the first three bytes of its pods' addresses. */
 void node_pod_network(const struct node *node, char out[16]);
 void node_address(const struct node *node, char out[16]);
@@ -107,8 +115,23 @@ struct follower {
 bool follow(struct follower *follower, const char *resource, const char *fields,
             struct error **err);
 
-/* --- outage.c, volumes.c --- */
-bool outages_start(struct error **err);
+/* --- node_sync.c --- */
+bool node_sync_start(struct error **err);
 /* A reference to the cached Node, or NULL. */
 struct kube_object *node_object(const struct node *node);
+
+/* --- added_nodes.c --- */
+bool node_asks_for_simulation(const cJSON *object);
+/* NULL if no Node of that name has ever asked. */
+struct node *added_node_named(const char *name);
+/* Completes a new Node's status and labels, and leaves it silent. NULL after a failure. */
+struct node *added_node_register(const char *name, const cJSON *object);
+
+/* --- outage.c --- */
+bool node_asks_for_outage(const cJSON *object);
+/* Both can be repeated, and return false if the API has failed. */
+bool outage_begin(struct node *node, const cJSON *object);
+bool outage_end(struct node *node, const cJSON *object);
+
+/* --- volumes.c --- */
 bool volumes_start(struct error **err);

@@ -9,8 +9,6 @@
 #include "hollow-nodes/hollow.h"
 #include "hollow-nodes/simulation.h"
 
-enum { NODES_MAX = 32768 };
-
 struct settings settings = {.nodes = 100, .zones = 3};
 struct node *nodes;
 
@@ -21,7 +19,7 @@ static const char description[] =
 
 static const struct flag flags[] = {
     {"kubeconfig", FLAG_STRING, &settings.kubeconfig, "An administrator's kubeconfig"},
-    {"nodes", FLAG_INT, &settings.nodes, "Number of nodes"},
+    {"nodes", FLAG_INT, &settings.nodes, "Number of nodes; may be 0 with --for-tests"},
     {"prefix", FLAG_STRING, &settings.prefix, "A node's name is this and its number, from 0"},
     {"zones", FLAG_INT, &settings.zones, "Number of zones that the nodes are spread over"},
     {"token-prefix", FLAG_STRING, &settings.token_prefix,
@@ -40,12 +38,14 @@ static const struct flag flags[] = {
 
 static bool start(struct error **err)
 {
-    if (!settings.kubeconfig || settings.nodes < 1 || settings.nodes > NODES_MAX ||
-        settings.zones < 1 || settings.lose < 0 || settings.lose > settings.nodes) {
+    if (!settings.kubeconfig || settings.nodes < (settings.for_tests ? 0 : 1) ||
+        settings.nodes > NODES_MAX || settings.zones < 1 || settings.lose < 0 ||
+        settings.lose > settings.nodes) {
         error_setf(err, "need --kubeconfig, 1 to %d nodes, a zone, and no more to lose than exist",
                    NODES_MAX);
         return false;
     }
+    settings.shared_watch |= settings.for_tests; /* added nodes have no watch of their own */
     struct rlimit files;
     if (!getrlimit(RLIMIT_NOFILE, &files))
         setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
@@ -58,9 +58,10 @@ static bool start(struct error **err)
         return false;
     if (settings.for_tests)
         events_start();
-    if (!watches_start(err) || (settings.for_tests && !(outages_start(err) && volumes_start(err))))
+    if (!watches_start(err) ||
+        (settings.for_tests && !(node_sync_start(err) && volumes_start(err))))
         return false;
-    if (settings.shared_watch || settings.bind)
+    if (settings.nodes && (settings.shared_watch || settings.bind))
         watch_all_pods();
     return heartbeats_start(err);
 }

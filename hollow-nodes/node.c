@@ -12,7 +12,7 @@
 #include "hollow-nodes/hollow.h"
 
 #define LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
-enum { THREADS = 8, LEASE_MS = 10000, LEASES_PER_REPORT = 30, IMAGES = 15, RETRY_MS = 200 };
+enum { THREADS = 8, LEASES_PER_REPORT = 30, IMAGES = 15, RETRY_MS = 200 };
 enum { LATE_MAX_MS = 1000 };
 enum { KUBELET_PORT = 10250, CLOSED_PORT = 1 }; /* this machine may have a real kubelet */
 
@@ -20,8 +20,9 @@ struct node *node_named(const char *name)
 {
     const char *number = text_after(name, settings.prefix);
     long index = number ? strtol(number, NULL, 10) : -1;
-    return index >= 0 && index < settings.nodes && !strcmp(nodes[index].name, name) ? &nodes[index]
-                                                                                    : NULL;
+    if (index >= 0 && index < settings.nodes && !strcmp(nodes[index].name, name))
+        return &nodes[index];
+    return settings.for_tests ? added_node_named(name) : NULL;
 }
 
 void node_pod_network(const struct node *node, char out[16])
@@ -96,6 +97,22 @@ static void add_status(struct buf *b, const struct node *node)
                    "\"registry.example/base-%d:1.0\"],\"sizeBytes\":%d}",
                    i ? "," : "", i, i, i, (IMAGES - i) * 20000000);
     buf_adds(b, "]}");
+}
+
+cJSON *node_default_status(const struct node *node)
+{
+    cleanup_buf struct buf b = {0};
+    add_status(&b, node);
+    return json_parse(b.data, b.len, NULL);
+}
+
+bool node_patch(const cJSON *object, const char *subresource, cJSON *patch)
+{
+    json_set_str(patch, "metadata.resourceVersion", json_str(object, "metadata.resourceVersion"));
+    cleanup_free char *path =
+        kube_path_new("v1", "nodes", NULL, json_str(object, "metadata.name"), subresource);
+    cleanup_free char *text = json_text(patch);
+    return client_call(NULL, "PATCH", path, text, NULL) == 200;
 }
 
 /* A snapshot's Node may have been saved with another version. */
@@ -182,7 +199,7 @@ static int call_lease(struct node *node, const char *method)
     return status;
 }
 
-static bool renew_lease(struct node *node)
+bool node_renew_lease(struct node *node)
 {
     if (!node->lease_version && call_lease(node, "GET") == 404)
         return call_lease(node, "POST") == 201;
@@ -193,7 +210,7 @@ static void start_node(struct node *node)
 {
     while (!register_node(node))
         time_sleep_ms(RETRY_MS);
-    while (!atomic_load(&node->silent) && !renew_lease(node))
+    while (!atomic_load(&node->silent) && !node_renew_lease(node))
         time_sleep_ms(RETRY_MS);
     atomic_store(&node->registered, true);
     watch_node(node);
@@ -203,7 +220,7 @@ static void beat(struct node *node, int64_t round)
 {
     if (atomic_load(&node->silent))
         return;
-    renew_lease(node);
+    node_renew_lease(node);
     if (atomic_load(&node->must_report))
         atomic_store(&node->must_report, !report_status(node, true));
     else if ((round + node->index) % LEASES_PER_REPORT == 0)

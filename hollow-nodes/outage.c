@@ -5,7 +5,6 @@
 #include "common/api/conditions.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "common/client/informer.h"
 #include "hollow-nodes/hollow.h"
 #include "hollow-nodes/simulation.h"
 
@@ -13,51 +12,38 @@ static bool report_unknown(const char *name, const cJSON *object)
 {
     static const char *const types[] = {"Ready", "MemoryPressure", "DiskPressure", "PIDPressure"};
     cleanup_json cJSON *patch = cJSON_CreateObject();
-    json_set_str(patch, "metadata.resourceVersion", json_str(object, "metadata.resourceVersion"));
     for (size_t i = 0; i < ARRAY_LEN(types); i++)
         condition_set(conditions_ensure(patch), types[i], "Unknown", "NodeStatusUnknown",
                       "Kubelet stopped posting node status.");
-    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, name, "status"),
-                      *text = json_text(patch);
-    if (client_call(NULL, "PATCH", path, text, NULL) != 200)
+    if (!node_patch(object, "status", patch))
         return false;
     event_post(object, NULL, "Normal", "NodeNotReady", "Node %s status is now: NodeNotReady", name);
     return true;
 }
 
-static bool sync_node(const char *name, const cJSON *object)
+bool node_asks_for_outage(const cJSON *object)
 {
-    struct node *node = node_named(name);
-    if (!node)
-        return true;
-    if (!object || same_text(behavior_text(object), "unreachable")) {
-        atomic_store(&node->silent, true);
-        return !object || condition_is(object, "Ready", "Unknown") || report_unknown(name, object);
-    }
-    if (*behavior_text(object))
+    return same_text(behavior_text(object), "unreachable");
+}
+
+bool outage_begin(struct node *node, const cJSON *object)
+{
+    atomic_store(&node->silent, true);
+    return condition_is(object, "Ready", "Unknown") || report_unknown(node->name, object);
+}
+
+bool outage_end(struct node *node, const cJSON *object)
+{
+    if (*behavior_text(object) && !same_text(behavior_text(object), "ready"))
         event_post(object, NULL, "Warning", "InvalidAnnotation",
-                   "on a node, the annotation " SIMULATE_ANNOTATION " can only be \"unreachable\"");
+                   "on a node, the annotation " SIMULATE_ANNOTATION
+                   " can only be \"ready\" or \"unreachable\"");
     if (!atomic_load(&node->silent))
         return true;
     if (!node_report_ready(node))
         return false;
     atomic_store(&node->silent, false);
-    event_post(object, NULL, "Normal", "NodeReady", "Node %s status is now: NodeReady", name);
+    event_post(object, NULL, "Normal", "NodeReady", "Node %s status is now: NodeReady", node->name);
     watch_resync_node(node);
     return true;
-}
-
-static struct follower follower = {.sync = sync_node};
-
-struct kube_object *node_object(const struct node *node)
-{
-    return informer_get(follower.informer, node->name);
-}
-
-bool outages_start(struct error **err)
-{
-    return follow(
-        &follower, "nodes",
-        "metadata.annotations metadata.labels spec.taints status.allocatable status.conditions.type status.conditions.status",
-        err);
 }

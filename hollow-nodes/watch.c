@@ -158,9 +158,16 @@ static void on_list_head(void *node, const cJSON *head)
     (void)node, (void)head;
 }
 
+/* As in the informer's list below, pods that have an address claim it before others get one. */
 static bool on_listed(void *node, const char *text, size_t len)
 {
-    add_job(SYNC, node, json_parse_fields(text, len, &fields, NULL));
+    cJSON *pod = json_parse_fields(text, len, &fields, NULL);
+    if (settings.shared_watch && json_str(pod, "status.podIP")) {
+        pod_sync(node, pod);
+        cJSON_Delete(pod);
+    } else {
+        add_job(SYNC, node, pod);
+    }
     return true;
 }
 

@@ -261,6 +261,7 @@ static bool create_storage_class(const struct temporary_plane *plane, struct err
     return created != NULL;
 }
 
+/* Also with no nodes, for those that a test adds. Nothing is waited for then. */
 static bool start_nodes(struct temporary_plane *plane, struct error **err)
 {
     cleanup_free char *count = mem_printf("--nodes=%lld", (long long)plane->nodes);
@@ -268,8 +269,9 @@ static bool start_nodes(struct temporary_plane *plane, struct error **err)
                          PROGRAM("hollow-nodes", "--kubeconfig=./components.conf", count,
                                  TEST_NODE_FLAGS, FEATURES_OF(plane)),
                          err) &&
-           (json_int(plane->snapshot, "nodes", 0) || create_storage_class(plane, err)) &&
-           wait_for(plane, "the nodes", nodes_are_ready, err);
+           (!plane->nodes ||
+            ((json_int(plane->snapshot, "nodes", 0) || create_storage_class(plane, err)) &&
+             wait_for(plane, "the nodes", nodes_are_ready, err)));
 }
 
 bool temporary_plane_start(struct temporary_plane *plane, struct error **err)
@@ -287,7 +289,7 @@ bool temporary_plane_start(struct temporary_plane *plane, struct error **err)
     return peer_socket >= 0 &&
            temporary_credentials_write(&plane->directory, api_port, plane->snapshot, err) &&
            start_store(plane, peer_port, err) && start_apiserver(plane, api_port, err) &&
-           start_controllers(plane, err) && (!plane->nodes || start_nodes(plane, err));
+           start_controllers(plane, err) && start_nodes(plane, err);
 }
 
 void temporary_plane_stop(struct temporary_plane *plane)
