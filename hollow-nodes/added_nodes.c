@@ -28,9 +28,7 @@ struct node *added_node_named(const char *name)
 
 bool node_asks_for_simulation(const cJSON *object)
 {
-    const char *kwok =
-        json_map_str(json_path(object, "metadata.annotations"), "kwok.x-k8s.io/node");
-    return *behavior_text(object) || (kwok && same_text(kwok, "fake"));
+    return *behavior_text(object) != '\0';
 }
 
 /* Counts down, so that a copy of a snapshot can have more --nodes. Returns -1 if none is left. */

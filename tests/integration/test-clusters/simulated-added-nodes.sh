@@ -29,9 +29,9 @@ renewed=$(lease added .spec.renewTime)
 run_on web added
 check "pods are scheduled to it, even without the node lifecycle controller" is_ready pod/web
 check_empty "their logs are empty" k logs web
-add_node fake 'kwok.x-k8s.io/node: fake'
+add_node fake 'skiff.dev/simulate: ready'
 run_on on-fake fake
-check "kwok's annotation works too" is_ready pod/on-fake
+check "so are those of a second Node" is_ready pod/on-fake
 add_node down 'skiff.dev/simulate: unreachable'
 comes_to "a Node can be unreachable from the start" '^Unknown$' field node/down '.status.conditions[?(@.type=="Ready")].status'
 was_renewed() { [[ $(lease added .spec.renewTime) > $renewed ]]; }
