@@ -87,6 +87,7 @@ int main(int argc, char **argv)
     pthread_sigmask(SIG_BLOCK, &signals, NULL);
     setvbuf(stdout, NULL, _IOLBF, 0);
     settings.prefix = mem_strdup("node-");
+    feature_flags.keeps_patch = true;
     if (!component_parse_flags(argc, argv, flags, description, &err) || !features_configure(&err) ||
         !start(&err)) {
         if (err)

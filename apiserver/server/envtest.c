@@ -71,6 +71,7 @@ static bool create_token(struct error **err)
 
 bool envtest_choose_api(char **runtime_config, struct error **err)
 {
+    feature_flags.keeps_patch = test_plane() != TEST_PLANE_NONE;
     if (test_plane() != TEST_PLANE_ENVTEST)
         return true;
     const char *path = test_variable(VARIABLE_SNAPSHOT);

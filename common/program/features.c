@@ -164,7 +164,11 @@ bool features_configure(struct error **err)
     }
     minor = asked;
     names_use_words_of_1_34 = !version_reached(35);
-    if (minor == KUBERNETES_MINOR)
+    const char *patch = emulates ? strchr(strchr(feature_flags.version, '.') + 1, '.') : NULL;
+    if (feature_flags.keeps_patch && patch && patch[1] != 'x')
+        snprintf(version, sizeof version, "v1.%d.%u", minor,
+                 (unsigned)strtoul(patch + 1, NULL, 10));
+    else if (minor == KUBERNETES_MINOR)
         snprintf(version, sizeof version, "%s", KUBERNETES_VERSION);
     else
         snprintf(version, sizeof version, "v1.%d.0", minor);

@@ -17,6 +17,7 @@ enum feature {
 extern struct feature_flags {
     char *version, *gates;
     char *gates_of_file; /* of a configuration file; `gates` overrides them one by one */
+    bool keeps_patch;    /* for tests: 1.35.4 is reported as such, and not as 1.35.0 */
 } feature_flags;
 
 #define FEATURE_FLAGS                                                                              \
