@@ -471,6 +471,7 @@ int main(int argc, char **argv)
         if (!err)
             return 0;
         fprintf(stderr, "apiserver: %s\n", error_message(err));
+        test_report_failed_start("apiserver", err);
         return 2;
     }
     component_init_signals();
@@ -482,6 +483,7 @@ int main(int argc, char **argv)
             fprintf(stderr, "%s\n", error_message(err));
         else
             log_error("The API server cannot run", "err", error_message(err));
+        test_report_failed_start("apiserver", err);
         return 1;
     }
     return 0;

@@ -17,6 +17,7 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/confine/confine.h"
+#include "common/testing/variables.h"
 #include "etcd-lite/base/no_fsync.h"
 #include "etcd-lite/member/cluster.h"
 #include "etcd-lite/config.h"
@@ -273,8 +274,10 @@ int main(int argc, char **argv)
             return 1;
         ok = run_member(&c, damage, &e);
     }
-    if (!ok && e)
+    if (!ok && e) {
         log_error(backup ? "Cannot restore" : "Cannot run", "err", error_message(e));
+        test_report_failed_start("etcd", e);
+    }
     config_clear(&c);
     return ok || !e ? 0 : 1;
 }

@@ -74,7 +74,8 @@ int client_call(const struct node *node, const char *method, const char *path, c
         atomic_fetch_add(&failures, 1);
     else
         atomic_fetch_add(&latencies[bucket < BUCKETS ? bucket : BUCKETS - 1], 1);
-    if (status == 400 || status == 401 || status == 403 || status == 422)
+    if (status == 400 || status == 401 || status == 403 || status == 422 ||
+        (status == 404 && !strcmp(method, "POST")))
         fprintf(stderr, "%s %s: %s\n", method, path, buf_str(&r.body));
     if (response) {
         buf_free(response);

@@ -1,6 +1,8 @@
 #include "common/testing/variables.h"
-#include <stdlib.h>
+#include <fcntl.h>
+#include <sys/stat.h>
 #include "common/base/log.h"
+#include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/confine/confine.h"
 #include "common/program/fingerprint.h"
@@ -31,4 +33,16 @@ bool test_switch_parse(const char *name, const char *value, bool *is_on, struct 
         return true;
     error_setf(err, "%s must be true or false, not \"%s\"", name, value);
     return false;
+}
+
+void test_report_failed_start(const char *program, const struct error *cause)
+{
+    struct stat own, null;
+    if (test_plane() != TEST_PLANE_ENVTEST || fstat(STDERR_FILENO, &own) != 0 ||
+        stat("/dev/null", &null) != 0 || own.st_rdev != null.st_rdev)
+        return;
+    cleanup_free char *path = mem_printf("/proc/%d/fd/2", (int)getppid());
+    cleanup_close int test = open(path, O_WRONLY | O_APPEND | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
+    if (test >= 0)
+        dprintf(test, "Skiff's %s cannot start: %s\n", program, error_message(cause));
 }

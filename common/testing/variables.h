@@ -13,6 +13,8 @@
 #define VARIABLE_SEED          "SKIFF_ENVTEST_SEED"
 #define VARIABLE_SPARE         "SKIFF_ENVTEST_SPARE"
 #define VARIABLE_FAULT_LOG     "SKIFF_ENVTEST_FAULT_LOG"
+/* Only `skiff test` sets this one; see apiserver/faults/journal.h. */
+#define VARIABLE_JOURNAL "SKIFF_TEST_JOURNAL"
 
 /* Who has started this program: "envtest" (deploy/package/launcher.c) or "skiff-test". */
 #define VARIABLE_STARTED_BY "SKIFF_TEST_PLANE"
@@ -24,3 +26,6 @@ enum test_plane test_plane(void);
 const char *test_variable(const char *name);
 /* Reads "true" or "false"; NULL and "" are false. */
 bool test_switch_parse(const char *name, const char *value, bool *is_on, struct error **err);
+/* envtest discards its servers' output, and says only that one has not started. So under envtest
+ * this prints the cause to the test's own standard error, if that can be opened. */
+void test_report_failed_start(const char *program, const struct error *cause);
