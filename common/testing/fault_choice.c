@@ -1,53 +1,24 @@
 /* There is no shared stream of random numbers, whose order would depend on timing. A rule counts
  * its matches for each client and object, and a decision is a hash of the seed, the rule's
  * position, that client and object, and the count. */
-#include <fnmatch.h>
 #include <inttypes.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "common/testing/fault_rules.h"
+#include "common/testing/fault_budget.h"
+#include "common/testing/fault_selectors.h"
 
-enum { DELAY_MIN_MS = 100, DELAY_SPREAD_MS = 900 };
+enum { DELAY_MIN_MS = 100 };
 
-/* SplitMix64's output function. */
-static uint64_t scramble(uint64_t hash, uint64_t value)
+/* One request or event, while its fault is chosen. */
+struct choice {
+    struct fault_rules *all;
+    uint64_t seed;
+    const struct fault_subject *subject;
+};
+
+bool fault_is_write(const struct fault_subject *subject)
 {
-    uint64_t x = hash + (value + 1) * UINT64_C(0x9e3779b97f4a7c15);
-    x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-    x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-    return x ^ x >> 31;
-}
-
-static bool selects(const struct fault_rule *rule, const char *selector, const char *value)
-{
-    const cJSON *patterns = json_get(rule->fields, selector), *pattern;
-    cJSON_ArrayForEach (pattern, patterns)
-        if (fnmatch(pattern->valuestring, value, 0) == 0)
-            return true;
-    return !patterns;
-}
-
-/* Skiff's own components get faults only from a rule that names clients. */
-static bool selects_client(const struct fault_rule *rule, const struct fault_subject *subject,
-                           bool in_mix)
-{
-    if (json_get(rule->fields, "clients"))
-        return selects(rule, "clients", subject->program) ||
-               selects(rule, "clients", subject->user);
-    return in_mix || !(rule->kind || rule->mix) ||
-           !one_of(subject->user, FAULT_COMPONENT_USER ",system:kube-controller-manager");
-}
-
-static bool selects_request(const struct fault_rule *rule, const struct fault_subject *subject)
-{
-    const char *slash = *subject->subresource ? "/" : "";
-    cleanup_free char *plain = mem_printf("%s%s%s", subject->resource, slash, subject->subresource);
-    cleanup_free char *qualified =
-        mem_printf("%s.%s%s%s", subject->resource, subject->group, slash, subject->subresource);
-    return (selects(rule, "resources", plain) || selects(rule, "resources", qualified)) &&
-           selects(rule, "verbs", subject->verb) && selects(rule, "namespaces", subject->ns) &&
-           selects(rule, "names", subject->name) && selects(rule, "events", subject->event) &&
-           json_bool(rule->fields, "owned", subject->is_owned) == subject->is_owned;
+    return !one_of(subject->verb, "get,list,watch");
 }
 
 static bool can_happen(enum fault_kind kind, const struct fault_subject *subject)
@@ -59,13 +30,13 @@ static bool can_happen(enum fault_kind kind, const struct fault_subject *subject
     if (kind == FAULT_CONFLICT)
         return subject->can_conflict;
     if (kind == FAULT_LOST_REPLY)
-        return !one_of(subject->verb, "get,list,watch");
+        return fault_is_write(subject);
     return kind != FAULT_SLOW || !same_text(subject->verb, "watch");
 }
 
 /* With a rate, each verb has its own count, so that polling an object does not move the faults of
  * its writes. */
-static uint64_t identify(const struct fault_rule *rule, const struct fault_subject *subject)
+static uint64_t identify(const struct fault_subject *subject, bool by_verb)
 {
     const char *const parts[] = {subject->program,
                                  subject->user,
@@ -74,49 +45,64 @@ static uint64_t identify(const struct fault_rule *rule, const struct fault_subje
                                  subject->ns,
                                  subject->name,
                                  subject->selection,
-                                 rule->nth ? "" : subject->verb,
-                                 rule->nth ? "" : subject->subresource,
-                                 rule->nth ? "" : subject->event};
+                                 by_verb ? subject->verb : "",
+                                 by_verb ? subject->subresource : "",
+                                 by_verb ? subject->event : ""};
     uint64_t hash = 0;
     for (size_t i = 0; i < ARRAY_LEN(parts); i++)
-        hash = scramble(hash, text_hash(TEXT_HASH_START, parts[i]));
+        hash = fault_scramble(hash, text_hash(TEXT_HASH_START, parts[i]));
     return hash;
 }
 
-static struct fault draw(struct fault_rule *rule, uint64_t seed, double share,
-                         const struct fault_subject *subject)
+static int64_t count_up(struct strmap *counts, uint64_t identity)
 {
     char key[17];
-    uint64_t identity = identify(rule, subject);
     snprintf(key, sizeof key, "%" PRIx64, identity);
-    int64_t count = strmap_count(&rule->counts, key, 1);
-    uint64_t random = scramble(scramble(seed, identity), (uint64_t)count);
-    if (rule->nth ? count != rule->nth : (double)(random >> 11) / 0x1p53 >= rule->rate * share)
+    return strmap_count(counts, key, 1);
+}
+
+/* How many stale writes a client sends depends on timing, so they are not counted. */
+static struct fault draw(const struct choice *choice, struct fault_rule *rule, uint64_t seed,
+                         const struct fault_rule *parent)
+{
+    if (choice->subject->is_stale && (rule->nth || rule->rate < 1))
         return (struct fault){0};
-    return (struct fault){rule->kind,
-                          rule->delay_ms >= 0 ? rule->delay_ms
-                                              : DELAY_MIN_MS + (int64_t)(random % DELAY_SPREAD_MS),
-                          count};
+    uint64_t identity = identify(choice->subject, !rule->nth);
+    int64_t count = count_up(&rule->counts, identity);
+    uint64_t random = fault_scramble(fault_scramble(seed, identity), (uint64_t)count);
+    double rate = rule->rate * (parent ? parent->rate : 1), point = (double)(random >> 11) / 0x1p53;
+    if (rule->nth ? count != rule->nth : point >= rate)
+        return (struct fault){0};
+    if (parent &&
+        point >= rate * fault_budget_share(choice->all, choice->seed, rule->kind, choice->subject))
+        return (struct fault){0};
+    int64_t chosen_ms =
+        DELAY_MIN_MS + (int64_t)(random % (FAULT_DELAY_USUAL_MAX_MS - DELAY_MIN_MS));
+    return (struct fault){.kind = rule->kind,
+                          .delay_ms = rule->delay_ms >= 0 ? rule->delay_ms : chosen_ms};
 }
 
 /* The rules after the first that fires still count the request. `parent` names this mix, or is
  * NULL. */
-static struct fault choose(struct fault_rules *rules, uint64_t seed,
-                           const struct fault_rule *parent, const struct fault_subject *subject)
+static struct fault choose(const struct choice *choice, struct fault_rules *rules, uint64_t seed,
+                           const struct fault_rule *parent)
 {
     struct fault chosen = {0};
     for (size_t i = 0; i < rules->count; i++) {
         struct fault_rule *rule = &rules->items[i];
-        if (!can_happen(rule->kind, subject) || !selects_client(rule, subject, parent) ||
-            !selects_request(rule, subject))
+        if (!can_happen(rule->kind, choice->subject) ||
+            !fault_selects_client(rule, choice->subject, parent) ||
+            !fault_selects_request(rule, choice->subject))
             continue;
+        rule->has_matched = true;
         if (!rule->kind && !rule->mix)
             break;
-        struct fault fault =
-            rule->mix ? choose(rule->mix, scramble(seed, i), rule, subject)
-                      : draw(rule, scramble(seed, i), parent ? parent->rate : 1, subject);
-        if (!chosen.kind)
+        struct fault fault = rule->mix ? choose(choice, rule->mix, fault_scramble(seed, i), rule)
+                                       : draw(choice, rule, fault_scramble(seed, i), parent);
+        if (!chosen.kind) {
             chosen = fault;
+            chosen.rule = i;
+        }
     }
     return chosen;
 }
@@ -124,18 +110,34 @@ static struct fault choose(struct fault_rules *rules, uint64_t seed,
 struct fault fault_choose(struct fault_rules *rules, uint64_t seed,
                           const struct fault_subject *subject)
 {
-    return choose(rules, seed, NULL, subject);
+    struct fault fault = choose(&(struct choice){rules, seed, subject}, rules, seed, NULL);
+    if (fault.kind && rules->items[fault.rule].mix)
+        fault_budget_spend(rules, fault.kind, subject);
+    if (subject->is_stale)
+        return fault;
+    uint64_t identity = identify(subject, true);
+    fault.count = count_up(&rules->counts, identity);
+    int64_t conditional = subject->can_conflict ? count_up(&rules->counts, ~identity) : 0;
+    if (fault.kind == FAULT_CONFLICT)
+        fault.count = conditional;
+    const cJSON *change;
+    cJSON_ArrayForEach (change, subject->changes) {
+        int64_t count = count_up(&rules->counts, text_hash(identity, change->valuestring));
+        if (change == subject->changes->child)
+            fault.change_count = count;
+    }
+    return fault;
 }
 
 static bool restart_affects(const struct fault_rules *rules, const struct fault_subject *subject,
                             bool in_mix)
 {
     for (const struct fault_rule *rule = rules->items; rule < rules->items + rules->count; rule++) {
-        if (!selects_client(rule, subject, in_mix))
+        if (!fault_selects_client(rule, subject, in_mix))
             continue;
         if (rule->mix ? restart_affects(rule->mix, subject, true) : rule->kind == FAULT_RESTART)
             return true;
-        if (!rule->kind && !rule->mix && selects_request(rule, subject))
+        if (!rule->kind && !rule->mix && fault_selects_request(rule, subject))
             break;
     }
     return false;

@@ -2,16 +2,14 @@
  * A mix is itself a list of rules, which this file holds as text. A rule's position is part of what
  * a seed decides from, so a change to a mix changes the faults of every seed. */
 #include "common/testing/fault_rules.h"
-#include <errno.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "common/json/yaml_documents.h"
 #include "common/program/component.h"
 
 #define WRITES    "create,update,patch,delete,deletecollection"
 #define VERBS     "get,list,watch," WRITES
-#define SELECTORS "clients,verbs,resources,namespaces,names,events"
-enum { RULES_MAX = 100, DELAY_MAX_MS = 600000 };
+#define SELECTORS "clients,verbs,resources,namespaces,names,events,changes"
+enum { DELAY_MAX_MS = 600000 };
 
 const char *const fault_names[FAULT_KINDS] = {"none",         "conflict", "429",     "500",
                                               "lost-reply",   "slow",     "restart", "watch-end",
@@ -20,12 +18,12 @@ const char *const fault_names[FAULT_KINDS] = {"none",         "conflict", "429",
 /* envtest installs these itself and does not retry, and a program that loses its Lease exits. */
 #define NOT_SET_UP                                                                                 \
     "- {fault: none, resources: [customresourcedefinitions, '*webhookconfigurations', leases]}\n"
-/* client-go copes with these by itself. It waits longer after each expired watch, up to half a
- * minute, so those are kept for the events whose loss matters most. */
+/* client-go copes with these by itself. The budget has few expired watches, so those are kept for
+ * the events whose loss matters most. */
 #define DISTURBANCES                                                                               \
     "- {fault: 429, rate: 0.03}\n"                                                                 \
     "- {fault: slow, rate: 0.05}\n"                                                                \
-    "- {fault: watch-expire, events: DELETED, rate: 0.2}\n"                                        \
+    "- {fault: watch-expire, events: DELETED, rate: 0.4}\n"                                        \
     "- {fault: watch-expire, rate: 0.005}\n"                                                       \
     "- {fault: watch-end, rate: 0.05}\n"                                                           \
     "- {fault: watch-lag, rate: 0.2}\n"
@@ -60,16 +58,7 @@ char *fault_rules_read(const char *setting, struct error **err)
 {
     if (find_mix(setting))
         return mem_printf("- fault: %s\n", setting);
-    cleanup_fclose FILE *file = fopen(setting, "re");
-    cleanup_free char *text = file ? mem_alloc(FAULT_RULES_BYTES_MAX + 2) : NULL;
-    size_t size = file ? fread(text, 1, FAULT_RULES_BYTES_MAX + 1, file) : 0;
-    if (!file || ferror(file))
-        error_set_errno(err, errno, "must be all, controller, mild or a file of rules");
-    else if (size > FAULT_RULES_BYTES_MAX || strlen(text) != size)
-        error_setf(err, "must be UTF-8 text of at most %d KiB", FAULT_RULES_BYTES_MAX >> 10);
-    else
-        return mem_strdup(text);
-    return NULL;
+    return rule_file_read(setting, "must be all, controller, mild or a file of rules", err);
 }
 
 static bool read_kind(struct fault_rule *rule, struct error **err)
@@ -114,12 +103,6 @@ static bool check_selector(const struct fault_rule *rule, const cJSON *field, st
     cJSON_ArrayForEach (item, field) {
         const char *value = cJSON_GetStringValue(item);
         is_valid &= value && (!allowed || same_text(value, "*") || one_of(value, allowed));
-        if (value && same_text(field->string, "resources") && *value >= 'A' && *value <= 'Z') {
-            error_setf(err,
-                       "resources are written as in RBAC, such as pods or pods/status, not \"%s\"",
-                       value);
-            return false;
-        }
     }
     if (!is_valid)
         error_setf(err, "%s must list %s%s", field->string, allowed ? "some of " : "strings",
@@ -131,6 +114,8 @@ static bool has_effect(const struct fault_rule *rule, const char *field)
 {
     if (same_text(field, "delay"))
         return fault_has_delay(rule->kind);
+    if (same_text(field, "changes"))
+        return rule->kind < FAULT_WATCH_END;
     if (same_text(field, "events"))
         return rule->kind >= FAULT_WATCH_END || !rule->kind;
     return !one_of(field, "rate,nth") || rule->kind || (rule->mix && same_text(field, "rate"));
@@ -177,42 +162,26 @@ static bool read_rule(struct fault_rule *rule, cJSON *fields, struct error **err
     cJSON_ArrayForEach (item, selectors)
         if (json_str(fields, item->valuestring))
             json_set(fields, item->valuestring,
-                     json_split_commas(json_str(fields, item->valuestring)));
+                     rule_file_split(json_str(fields, item->valuestring)));
     cJSON_ArrayForEach (item, fields)
         if (!read_field(rule, item, err))
             return false;
     return true;
 }
 
-static bool collect(void *all, const cJSON *document, size_t line, struct error **err)
-{
-    (void)line;
-    if (!cJSON_IsArray(document) ||
-        cJSON_GetArraySize(all) + cJSON_GetArraySize(document) > RULES_MAX) {
-        error_setf(err, "must be a list of at most %d rules, such as \"- {fault: 500, rate: 0.1}\"",
-                   RULES_MAX);
-        return false;
-    }
-    const cJSON *rule;
-    cJSON_ArrayForEach (rule, document)
-        cJSON_AddItemToArray(all, json_dup(rule));
-    return true;
-}
-
 static bool read_rules(struct fault_rules *rules, const char *text, const char *spared,
                        struct error **err)
 {
-    struct yaml_visitor visitor = {.visit = collect, .userdata = rules->document};
-    if (!yaml_each_document(text, strlen(text), &visitor, err))
+    rules->document = rule_file_parse(text, &rules->seed, err);
+    if (!rules->document)
         return false;
     if (!rules->document->child) {
         error_setf(err, "has no rules");
         return false;
     }
-    /* Rule 0 spares clients, so the user's rules count from 1. */
     cJSON *fields = cJSON_CreateObject();
     json_set_str(fields, "fault", "none");
-    json_set(fields, "clients", json_split_commas(spared));
+    json_set(fields, "clients", rule_file_split(spared));
     json_append_str(json_get(fields, "clients"), FAULT_SPARED_USER);
     json_array_insert(rules->document, 0, fields);
     rules->items = mem_alloc((size_t)cJSON_GetArraySize(rules->document) * sizeof *rules->items);
@@ -227,7 +196,7 @@ static bool read_rules(struct fault_rules *rules, const char *text, const char *
 struct fault_rules *fault_rules_parse(const char *text, const char *spared, struct error **err)
 {
     struct fault_rules *rules = mem_alloc(sizeof *rules);
-    rules->document = cJSON_CreateArray();
+    rules->seed = -1;
     if (read_rules(rules, text, spared, err))
         return rules;
     fault_rules_free(rules);
@@ -242,6 +211,8 @@ void fault_rules_free(struct fault_rules *rules)
         fault_rules_free(rules->items[i].mix);
         strmap_clear(&rules->items[i].counts, NULL);
     }
+    strmap_clear(&rules->counts, NULL);
+    strmap_clear(&rules->budgets, free);
     cJSON_Delete(rules->document);
     free(rules->items);
     free(rules);

@@ -1,13 +1,13 @@
 /* Which API requests of a test get which faults. docs/faults.md describes the rules. */
 #pragma once
 #include "common/base/strmap.h"
-#include "common/json/json.h"
+#include "common/testing/rule_file.h"
 
 /* Users of `skiff test`. The first never gets a fault. The second is that of Skiff's components. */
 #define FAULT_SPARED_USER    "spared"
 #define FAULT_COMPONENT_USER "system:skiff-test"
 
-enum { FAULT_RULES_BYTES_MAX = 64 << 10 };
+enum { FAULT_DELAY_USUAL_MAX_MS = 1000 }; /* of the delays that a seed chooses */
 
 enum fault_kind {
     FAULT_NONE,
@@ -37,12 +37,15 @@ struct fault_rule {
     int64_t nth;          /* 0 if not given */
     int64_t delay_ms;     /* -1 if not given */
     struct strmap counts; /* of the subjects that it has matched */
+    bool has_matched;
 };
 
 struct fault_rules {
     cJSON *document;
-    struct fault_rule *items;
+    struct fault_rule *items; /* the first spares clients, so the user's rules count from 1 */
     size_t count;
+    int64_t seed; /* -1 if the file gives none */
+    struct strmap counts, budgets;
 };
 
 /* --- fault_rules.c --- */
@@ -61,16 +64,25 @@ struct fault_subject {
     const char *selection; /* tells a client's watches of one resource apart */
     bool is_owned;         /* the object has an owner reference */
     bool can_conflict;     /* the request names a resourceVersion */
+    bool is_stale;         /* the object has a later one, or exists although it is to be created */
+    /* These may be NULL. */
+    const char *version, *kind, *singular, *const *short_names;
+    const char *family;   /* the UID of the object's owner, or else its own */
+    const cJSON *changes; /* of an update or patch: "PATH=VALUE", the most telling first */
+    int64_t now_ms;       /* monotonic */
 };
 
 struct fault {
     enum fault_kind kind;
     int64_t delay_ms;
-    int64_t count; /* how often its rule has matched that subject */
+    size_t rule;   /* the index of the rule that has fired */
+    int64_t count; /* the `nth` of a rule for this verb that fires here; 0 for a stale write */
+    int64_t change_count; /* the same for a rule that also selects the first change */
 };
 
+bool fault_is_write(const struct fault_subject *subject);
 /* The result depends only on the seed, the rules, and the client's earlier requests for this
- * object. Not thread-safe. */
+ * object; in a mix also on the budget (fault_budget.h). Not thread-safe. */
 struct fault fault_choose(struct fault_rules *rules, uint64_t seed,
                           const struct fault_subject *subject);
 /* Whether a restart keeps this request from being served. */

@@ -15,8 +15,17 @@ static void try_rules(const char *text)
     assert(!rules != !err);
     if (!rules)
         return;
-    struct fault_subject subject = {"manager", "admin", "get", "", "pods", "",
-                                    "shop",    "web",   "",    "", false,  false};
+    struct fault_subject subject = {.program = "manager",
+                                    .user = "admin",
+                                    .verb = "get",
+                                    .group = "",
+                                    .version = "v1",
+                                    .resource = "pods",
+                                    .subresource = "",
+                                    .ns = "shop",
+                                    .name = "web",
+                                    .event = "",
+                                    .selection = ""};
     struct fault fault = fault_choose(rules, 1, &subject);
     assert(fault.kind != FAULT_CONFLICT && fault.kind != FAULT_LOST_REPLY && fault.delay_ms >= 0);
     subject.program = "kubectl";

@@ -19,7 +19,7 @@ check "--spare" under_rules --spare helm,kubectl -- kubectl create configmap los
 check "SKIFF_SPARED_KUBECONFIG" under_rules -- sh -c 'KUBECONFIG=$SKIFF_SPARED_KUBECONFIG kubectl create configmap lost'
 check_output "Skiff's components are spared" 'passed under 0 faults' "$SKIFF" test --nodes 1 --faults <(echo '- fault: 500') -- true
 check_fails "a wrong rule is refused" 'rule 2: verb is not one of' "$SKIFF" test --faults <(printf -- '- fault: 500\n- {fault: 500, verb: get}') -- true
-check_fails "an endless file too" 'at most 64 KiB' "$SKIFF" test --faults /dev/zero -- true
+check_fails "an endless file too" 'at most 2 MiB' "$SKIFF" test --faults /dev/zero -- true
 check_fails "a seed needs faults" 'need --faults' "$SKIFF" test --seed 1 -- true
 
 apiserver_with() { env SKIFF_ENVTEST_FAULTS=all "$@" build/bin/apiserver --validate-only --etcd-servers=http://127.0.0.1:1 --cert-dir="$work/pki"; }
