@@ -1,12 +1,17 @@
+/* One lock guards all that a request's fault depends on, because the rules count their matches.
+ * Choosing a fault and logging it are separate steps: a conflict is logged only if its rival write
+ * was made. */
 #include "apiserver/faults/injector.h"
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <string.h>
+#include "apiserver/faults/journal.h"
 #include "apiserver/storage/packed.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/number.h"
+#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/json/json_fields.h"
 #include "common/testing/variables.h"
@@ -15,9 +20,10 @@ bool faults_are_on;
 static int64_t seed = 1;
 static int log_file = -1;
 static struct json_fields owner_fields;
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of the next two */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of the journal and the next three */
 static struct fault_rules *rules;
 static struct restart last_restart;
+static struct strmap generated_names; /* how many, for each resource, namespace and prefix */
 
 bool faults_configure(struct error **err)
 {
@@ -28,6 +34,9 @@ bool faults_configure(struct error **err)
     const char *seed_text = test_variable(VARIABLE_SEED), *log = test_variable(VARIABLE_FAULT_LOG);
     cleanup_free char *text = fault_rules_read(setting, err);
     rules = text ? fault_rules_parse(text, test_variable(VARIABLE_SPARE), err) : NULL;
+    if (rules && rules->seed >= 0)
+        seed = rules->seed;
+    const char *journal = test_variable(VARIABLE_JOURNAL);
     if (!rules)
         error_wrap(err, VARIABLE_FAULTS "=%s", setting);
     else if (seed_text && !number_parse(seed_text, 0, INT64_MAX, &seed))
@@ -35,7 +44,7 @@ bool faults_configure(struct error **err)
     else if (log && (log_file = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666)) < 0)
         error_set_errno(err, errno, "open %s", log);
     else
-        faults_are_on = true;
+        faults_are_on = !journal || journal_open(journal, err);
     if (faults_are_on)
         log_warn("Injecting faults", "rules", setting, "seed", log_int(seed));
     return faults_are_on;
@@ -71,23 +80,48 @@ void faults_describe(const struct api_request *req, cJSON *strings, struct fault
                                       .ns = keep(strings, info->ns),
                                       .name = keep(strings, info->name),
                                       .event = "",
-                                      .selection = keep(strings, selection)};
+                                      .selection = keep(strings, selection),
+                                      .version = keep(strings, info->version)};
 }
 
-bool faults_object_is_owned(const struct stored *object)
+void faults_describe_resource(const struct resource *resource, struct fault_subject *subject)
+{
+    subject->kind = resource->kind;
+    subject->singular = resource->singular;
+    subject->short_names = resource->short_names;
+}
+
+char *faults_owner_of(const struct stored *object)
 {
     cleanup_buf struct buf unpacked = {0};
     cleanup_json cJSON *owners =
         json_parse_fields(stored_text(object, &unpacked), object->len, &owner_fields, NULL);
-    return cJSON_GetArraySize(json_path(owners, "metadata.ownerReferences")) > 0;
+    return mem_strdup(faults_owner_in(owners));
 }
 
-struct fault faults_choose(const struct fault_subject *subject)
+const char *faults_owner_in(const cJSON *object)
+{
+    return json_str(cJSON_GetArrayItem(json_path(object, "metadata.ownerReferences"), 0), "uid");
+}
+
+struct fault faults_choose(struct fault_subject *subject)
 {
     pthread_mutex_lock(&lock);
+    subject->now_ms = time_monotonic_ms();
     struct fault fault = fault_choose(rules, (uint64_t)seed, subject);
+    journal_note_request(rules, subject);
     pthread_mutex_unlock(&lock);
     return fault;
+}
+
+uint64_t faults_name_number(const char *resource, const char *ns, const char *prefix)
+{
+    cleanup_free char *key = mem_printf("%s %s %.63s", resource, ns, prefix);
+    pthread_mutex_lock(&lock);
+    int64_t count = strmap_count(&generated_names, key, 1);
+    pthread_mutex_unlock(&lock);
+    return fault_scramble(fault_scramble((uint64_t)seed, text_hash(TEXT_HASH_START, key)),
+                          (uint64_t)count);
 }
 
 void faults_log(const struct fault *fault, const struct fault_subject *subject)
@@ -105,8 +139,12 @@ void faults_log(const struct fault *fault, const struct fault_subject *subject)
         *c = (unsigned char)*c < ' ' ? '?' : *c;
     log_info("Injected a fault", "fault", line.data);
     char now[TIME_TEXT_MAX];
-    if (log_file >= 0 &&
-        dprintf(log_file, "%s %s\n", time_format_micro(time_now_micros(), now), line.data) < 0)
+    cleanup_free char *timed =
+        mem_printf("%s %s", time_format_micro(time_now_micros(), now), line.data);
+    pthread_mutex_lock(&lock);
+    journal_note_fault(fault, subject, timed);
+    pthread_mutex_unlock(&lock);
+    if (log_file >= 0 && dprintf(log_file, "%s\n", timed) < 0)
         log_error("Cannot write the log of faults", "err", strerror(errno));
 }
 

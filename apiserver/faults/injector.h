@@ -13,9 +13,16 @@ int64_t faults_seed(void);
 /* Describes a request, as far as its headers do. The array `strings` gets the copies that the
  * subject points to. */
 void faults_describe(const struct api_request *req, cJSON *strings, struct fault_subject *subject);
-bool faults_object_is_owned(const struct stored *object);
-struct fault faults_choose(const struct fault_subject *subject);
+/* Adds the resource's other names. The subject points into the resource. */
+void faults_describe_resource(const struct resource *resource, struct fault_subject *subject);
+/* The UID of the first owner, or NULL. The caller frees the result of the first function. */
+char *faults_owner_of(const struct stored *object);
+const char *faults_owner_in(const cJSON *object);
+/* Sets the subject's time. */
+struct fault faults_choose(struct fault_subject *subject);
 void faults_log(const struct fault *fault, const struct fault_subject *subject);
+/* What the seed gives for the next name that is generated with this prefix. */
+uint64_t faults_name_number(const char *resource, const char *ns, const char *prefix);
 
 struct restart {
     int number;        /* from 1; 0 for none */

@@ -21,14 +21,17 @@ void meta_uuid(char out[37])
 
 void meta_name_suffix(char out[6])
 {
+    uint64_t number;
+    random_bytes(&number, sizeof number);
+    meta_name_suffix_of(number, out);
+}
+
+void meta_name_suffix_of(uint64_t number, char out[6])
+{
     static const char alphabet[] = "bcdfghjklmnpqrstvwxz2456789";
     const unsigned n = sizeof alphabet - 1;
-    for (int i = 0; i < 5;) {
-        unsigned char byte;
-        random_bytes(&byte, 1);
-        if (byte < 256 / n * n)
-            out[i++] = alphabet[byte % n];
-    }
+    for (int i = 0; i < 5; i++, number /= n)
+        out[i] = alphabet[number % n];
     out[5] = 0;
 }
 

@@ -4,7 +4,9 @@
 #include "apiserver/server/faulty_request.h"
 #include <inttypes.h>
 #include "apiserver/aggregator/aggregator.h"
+#include "apiserver/faults/changes.h"
 #include "apiserver/schema/protobuf.h"
+#include "apiserver/storage/packed.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/thread.h"
@@ -109,14 +111,25 @@ static cJSON *read_body(const struct api_request *req)
                                         : json_parse(body, size, NULL);
 }
 
-static bool is_stored_with_owner(struct api_request *req, const struct resource *resource)
+static struct stored *find_stored(struct api_request *req, const struct resource *resource,
+                                  const char *name)
 {
-    cleanup_stored struct stored *stored =
-        *req->info.name && storage_cache(req->storage, resource)
-            ? storage_get(req->storage, resource, resource->namespaced ? req->info.ns : "",
-                          req->info.name, NULL)
-            : NULL;
-    return stored && faults_object_is_owned(stored);
+    return resource && *name && storage_cache(req->storage, resource)
+               ? storage_get(req->storage, resource, resource->namespaced ? req->info.ns : "", name,
+                             NULL)
+               : NULL;
+}
+
+/* A Secret's values must not reach a file of rules. A JSON patch is not compared. */
+static cJSON *list_changes(const struct fault_subject *subject, const struct stored *stored,
+                           const cJSON *body)
+{
+    if (!stored || !cJSON_IsObject(body) || !one_of(subject->verb, "update,patch") ||
+        same_text(subject->resource, "secrets"))
+        return NULL;
+    cleanup_buf struct buf unpacked = {0};
+    cleanup_json cJSON *object = json_parse(stored_text(stored, &unpacked), stored->len, NULL);
+    return changes_list(object, body, same_text(subject->subresource, "status"));
 }
 
 static struct fault choose_and_log(struct api_request *req, struct fault_subject subject)
@@ -129,11 +142,23 @@ static struct fault choose_and_log(struct api_request *req, struct fault_subject
                                       json_str_or(body, "preconditions.resourceVersion", ""));
     if (!*subject.name)
         subject.name = json_str_or(body, "metadata.name", "");
+    cleanup_stored struct stored *stored = find_stored(req, resource, subject.name);
     if (!*subject.name)
         subject.name = json_str_or(body, "metadata.generateName", "");
-    subject.is_owned = cJSON_GetArraySize(json_path(body, "metadata.ownerReferences")) ||
-                       (resource && is_stored_with_owner(req, resource));
+    if (served)
+        faults_describe_resource(served, &subject);
+    cleanup_free char *stored_owner = stored ? faults_owner_of(stored) : NULL;
+    const char *owner = stored_owner ? stored_owner : faults_owner_in(body);
+    subject.is_owned = owner != NULL;
+    subject.family = owner ? owner : stored ? stored->uid : NULL;
     subject.can_conflict = resource && *version && one_of(subject.verb, "update,patch,delete");
+    uint64_t revision = strtoull(version, NULL, 10);
+    bool is_duplicate = same_text(subject.verb, "create") && !*subject.subresource;
+    subject.is_stale =
+        stored &&
+        (is_duplicate || (subject.can_conflict && revision && revision < stored->revision));
+    cleanup_json cJSON *changes = list_changes(&subject, stored, body);
+    subject.changes = changes;
     struct fault fault = faults_choose(&subject);
     if (fault.kind && (fault.kind != FAULT_CONFLICT || write_first(req, resource, version)))
         faults_log(&fault, &subject);

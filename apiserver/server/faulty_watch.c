@@ -86,7 +86,10 @@ void faulty_watch_note_event(struct watch *w, const struct cache_event *event, e
     subject.ns = event->object->ns;
     subject.name = event->object->name;
     subject.event = event_type_text[as];
-    subject.is_owned = faults_object_is_owned(event->object);
+    cleanup_free char *owner = faults_owner_of(event->object);
+    subject.is_owned = owner != NULL;
+    subject.family = owner ? owner : event->object->uid;
+    faults_describe_resource(w->resource, &subject);
     struct fault fault = faults_choose(&subject);
     if (fault.kind)
         faults_log(&fault, &subject);

@@ -7,6 +7,7 @@
 #include "apiserver/apply/managed.h"
 #include "apiserver/apply/unparsed.h"
 #include "apiserver/auth/rbac.h"
+#include "apiserver/faults/injector.h"
 #include "apiserver/object/defaults.h"
 #include "apiserver/write/gated_fields.h"
 #include "apiserver/write/write.h"
@@ -16,10 +17,15 @@
 /* Kubernetes gives up after that many generated names were taken. */
 enum { NAME_ATTEMPTS = 8, NAME_MAX_LENGTH = 63, NAMESPACE_ATTEMPTS = 5 };
 
-static void generate_name(cJSON *object, const char *base)
+/* Under faults the seed chooses the first name. A snapshot may have that one, so others are random.
+ */
+static void generate_name(const struct write *w, cJSON *object, const char *base, bool is_first)
 {
     char suffix[6];
-    meta_name_suffix(suffix);
+    if (faults_are_on && is_first)
+        meta_name_suffix_of(faults_name_number(w->r->plural, w->req->info.ns, base), suffix);
+    else
+        meta_name_suffix(suffix);
     cleanup_free char *name = mem_printf("%.*s%s", NAME_MAX_LENGTH - 5, base, suffix);
     json_set_str(object, "metadata.name", name);
 }
@@ -129,7 +135,7 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
     if (!admission_mutate(a, err) || (a->changed && !meta_check_namespace(w, object, err)))
         return false;
     if (generate && !*json_str_or(object, "metadata.name", ""))
-        generate_name(object, generate);
+        generate_name(w, object, generate, true);
     if (!meta_before_create(w, object, err) || !add_server_fields(w, object, err))
         return false;
     if (!schema_is_custom(w->r->type)) /* whose dropped status gets its default when it is read */
@@ -164,7 +170,7 @@ enum create_result write_try_create(struct write *w, cJSON *object, struct error
         }
         if (!generate || !error_is(*err, "AlreadyExists") || attempt == NAME_ATTEMPTS)
             break;
-        generate_name(object, generate);
+        generate_name(w, object, generate, false);
         default_whole_object(w->r, object); /* a label may carry the name */
     }
     if (w->r != w->stored && error_is(*err, "AlreadyExists")) {
