@@ -1,24 +1,21 @@
-/* Runs the user's command against a temporary control plane. Signals stay blocked and are read
- * with sigwaitinfo(), so the control plane keeps serving while the command handles one.
- * Options are checked before anything starts, and reach the programs as envtest's variables. */
+/* Reads the options of `skiff test`, and runs the user's command once or in a search.
+ * Options are checked before anything starts, and reach the programs as envtest's variables.
+ * Those variables are also the options' defaults. */
 #include "skiff/commands/test.h"
-#include <errno.h>
-#include <sys/wait.h>
 #include "common/base/mem.h"
 #include "common/base/number.h"
 #include "common/base/text.h"
-#include "common/linux/bound_child.h"
 #include "common/program/features.h"
 #include "common/testing/service_routes.h"
 #include "common/testing/saved_plane.h"
 #include "common/testing/variables.h"
+#include "skiff/commands/fault_options.h"
 #include "skiff/commands/help.h"
-#include "skiff/temporary/control_plane.h"
-#include "skiff/temporary/save.h"
+#include "skiff/search/search.h"
+#include "skiff/temporary/replay.h"
+#include "skiff/temporary/test_run.h"
 
 enum { NODES_MAX = 5000, DEFAULT_TIMEOUT_SECONDS = 240 };
-/* From 125 on, as env(1) and timeout(1) use them. */
-enum { BAD_USAGE = 2, PLANE_FAILED = 125, CANNOT_RUN = 126, NOT_FOUND = 127, SIGNALED = 128 };
 
 const struct command command_test = {
     .name = "test",
@@ -31,7 +28,8 @@ const struct command command_test = {
         "failed.",
     .examples = "skiff test -- pytest\nskiff test --nodes 3 -- helm install --wait shop ./chart\n"
                 "skiff test --save ready.snapshot -- kubectl apply -f crds/\n"
-                "skiff test --from ready.snapshot --faults all --spare kubectl -- ./run-tests",
+                "skiff test --from ready.snapshot --faults all --spare kubectl -- ./run-tests\n"
+                "skiff test --faults controller --search 10m -- go test ./...",
     .options =
         (const struct command_option[]){
             {"nodes", "NUMBER", "Simulated nodes, whose pods become ready (default 0)", NULL},
@@ -41,40 +39,98 @@ const struct command command_test = {
             {"feature-gates", "GATES", "Turn features on or off: NAME=true,NAME=false", NULL},
             {"runtime-config", "APIS", "Turn APIs on or off: GROUP/VERSION=true", NULL},
             {"save", "FILE", "Save the control plane if the command succeeds", NULL},
+            {"save-failure", "FILE", "Save the control plane if the command fails", NULL},
             {"from", "FILE", "Start from a copy of a saved control plane", NULL},
             {"service", "ROUTES", "Lead a Service to localhost: NAMESPACE/NAME=PORT", NULL},
             {"skip-webhooks", NULL, "Skip the webhooks and APIServices of other Services", NULL},
             {"faults", "MIX|FILE", "Make the API fail: all, controller, mild, or rules", NULL},
-            {"seed", "NUMBER", "Repeat the faults of an earlier run", NULL},
             {"spare", "CLIENTS", "Programs or users that get no faults, such as kubectl", NULL},
-            {"fault-log", "FILE", "Append every injected fault to this file", NULL},
+            OPTIONS_OF_FAULTS,
             {"verbose", NULL, "Print the control plane's logs to standard error", NULL},
             OPTION_TIMEOUT,
             {0}},
     .traits = COMMAND_FOR_ANYONE,
 };
 
-static bool read_fault_options(const struct invocation *invocation, struct temporary_plane *plane,
-                               struct error **err)
+static bool adopt_variable(struct invocation *invocation, const char *option, const char *variable)
 {
-    const char *faults = invocation_option(invocation, "faults"),
-               *seed = invocation_option(invocation, "seed");
-    const char *spare = invocation_option(invocation, "spare"),
-               *log = invocation_option(invocation, "fault-log");
-    if (!faults && (seed || spare || log)) {
-        error_setf(err, "--seed, --spare and --fault-log need --faults");
+    const char *value = getenv(variable);
+    if (!value || !*value || invocation_has(invocation, option))
+        return false;
+    json_map_set_str(invocation->options, option, value);
+    return true;
+}
+
+static bool adopt_variables(struct invocation *invocation, struct error **err)
+{
+    adopt_variable(invocation, "from", VARIABLE_SNAPSHOT);
+    adopt_variable(invocation, "service", VARIABLE_SERVICES);
+    bool skips_webhooks;
+    if (!test_switch_parse(VARIABLE_SKIP_WEBHOOKS, getenv(VARIABLE_SKIP_WEBHOOKS), &skips_webhooks,
+                           err))
+        return false;
+    if (skips_webhooks)
+        json_map_set_str(invocation->options, "skip-webhooks", "true");
+    return true;
+}
+
+/* Inside another `skiff test`, the faults are the outer one's to report. */
+static bool joins_outer_faults(const struct invocation *invocation, cJSON *variables)
+{
+    static const char *const names[] = {VARIABLE_FAULTS, VARIABLE_SEED, VARIABLE_SPARE,
+                                        VARIABLE_FAULT_LOG, VARIABLE_JOURNAL};
+    const cJSON *option;
+    cJSON_ArrayForEach (option, invocation->options)
+        if (one_of(option->string, "faults,seed,spare,fault-log,search,write-rules"))
+            return false;
+    for (size_t i = 0; i < ARRAY_LEN(names) && getenv(VARIABLE_JOURNAL); i++)
+        json_set_str(variables, names[i], getenv(names[i]));
+    return getenv(VARIABLE_JOURNAL) != NULL;
+}
+
+static bool read_fault_options(struct invocation *invocation, struct test_run *run,
+                               struct fault_options *options, struct error **err)
+{
+    if (joins_outer_faults(invocation, run->plane.variables))
+        return true;
+    bool is_from_variable = adopt_variable(invocation, "faults", VARIABLE_FAULTS);
+    if (!invocation_has(invocation, "faults")) {
+        const cJSON *option;
+        cJSON_ArrayForEach (option, invocation->options)
+            if (one_of(option->string, "seed,spare,fault-log,search,write-rules")) {
+                error_setf(err, "--seed, --spare, --fault-log and --search need --faults");
+                return false;
+            }
+        return true;
+    }
+    adopt_variable(invocation, "seed", VARIABLE_SEED);
+    adopt_variable(invocation, "spare", VARIABLE_SPARE);
+    adopt_variable(invocation, "fault-log", VARIABLE_FAULT_LOG);
+    if (!temporary_faults_read(&run->faults, invocation_option(invocation, "faults"), err) ||
+        !fault_options_read(invocation, options, err))
+        return false;
+    if (options->search_ms && run->save) {
+        error_setf(err, "--search runs the command many times; use --save-failure, not --save");
         return false;
     }
-    json_set_str(plane->variables, VARIABLE_SPARE, spare);
-    return !faults || temporary_faults_read(&plane->faults, faults, seed, log, err);
+    if (options->seed < 0)
+        options->seed = run->faults.rules->seed >= 0 ? run->faults.rules->seed
+                        : is_from_variable           ? 1
+                                                     : search_random_seed();
+    run->faults.spared = invocation_option(invocation, "spare");
+    json_set_str(run->plane.variables, VARIABLE_SPARE, run->faults.spared);
+    json_set_str(run->plane.variables, VARIABLE_FAULT_LOG, options->log);
+    return true;
 }
 
 static bool read_snapshot_options(const struct invocation *invocation,
                                   struct temporary_plane *plane, struct error **err)
 {
     const char *from = invocation_option(invocation, "from"),
-               *save = invocation_option(invocation, "save");
-    if (save && !saved_plane_check_target(save, err))
+               *save = invocation_option(invocation, "save"),
+               *save_failure = invocation_option(invocation, "save-failure");
+    if ((save && !saved_plane_check_target(save, err)) ||
+        (save_failure && !saved_plane_check_target(save_failure, err)))
         return false;
     if (!from)
         return true;
@@ -128,110 +184,64 @@ static bool read_options(const struct invocation *invocation, struct temporary_p
     cleanup_json cJSON *routes =
         service_routes_parse(invocation_option(invocation, "service"), err);
     error_wrap(err, "--service");
-    return routes && read_fault_options(invocation, plane, err) &&
-           invocation_seconds(invocation, "timeout", &plane->timeout_seconds, err);
+    return routes && invocation_seconds(invocation, "timeout", &plane->timeout_seconds, err);
 }
 
-/* Signals that we were started to ignore, as by nohup, stay ignored. */
-static void block_signals(sigset_t *interrupts)
+static int run_once(struct test_run *run, int64_t seed, struct error **err)
 {
-    static const int forwarded[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
-    sigemptyset(interrupts);
-    for (size_t i = 0; i < ARRAY_LEN(forwarded); i++) {
-        struct sigaction action;
-        if (sigaction(forwarded[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
-            sigaddset(interrupts, forwarded[i]);
+    cleanup_outcome struct outcome outcome = {0};
+    test_run_once(run, seed, NULL, &outcome, err);
+    fputs(buf_str(&outcome.report), stderr);
+    return outcome.status;
+}
+
+static int run_test(struct invocation *invocation, struct test_run *run, struct error **err)
+{
+    const struct experiment experiment = {
+        .command = &run->command,
+        .context = run,
+        .run = test_run_once,
+        .rules_for = replay_rules,
+        .variant_count = REPLAY_VARIANTS,
+        .describe = replay_describe,
+        .damage_advice = "The test is flaky, or depends on what an earlier run has left behind."};
+    struct fault_options options = {0};
+    int status = STATUS_BAD_USAGE;
+    run->save = invocation_option(invocation, "save");
+    run->save_failure = invocation_option(invocation, "save-failure");
+    if (adopt_variables(invocation, err) && read_options(invocation, &run->plane, err) &&
+        read_fault_options(invocation, run, &options, err)) {
+        user_command_block_signals(&run->command);
+        status = options.search_ms ? fault_options_search(invocation, &options, &experiment, err)
+                                   : run_once(run, options.seed, err);
+        temporary_faults_warn(&run->faults);
     }
-    sigset_t blocked = *interrupts;
-    sigaddset(&blocked, SIGCHLD);
-    sigaddset(&blocked, SIGPIPE);
-    signal(SIGCHLD, SIG_DFL);
-    sigprocmask(SIG_BLOCK, &blocked, NULL);
-}
-
-static void set_environment(const struct temporary_plane *plane)
-{
-    cleanup_free char *cache = mem_printf("%s/cache", plane->directory.path);
-    setenv("KUBECONFIG", plane->kubeconfig, 1);
-    setenv("KUBECACHEDIR", cache, 1);
-    setenv("SKIFF_SPARED_KUBECONFIG", plane->spared_kubeconfig, 1);
-    const cJSON *variable; /* for the control planes that the command starts with envtest */
-    cJSON_ArrayForEach (variable, plane->variables)
-        setenv(variable->string, variable->valuestring, 1);
-    /* In a CI job that runs in a pod, some clients would prefer that pod's cluster. */
-    unsetenv("KUBERNETES_SERVICE_HOST");
-    unsetenv("KUBERNETES_SERVICE_PORT");
-}
-
-static int wait_for_command(struct temporary_plane *plane, pid_t pid)
-{
-    sigset_t signals = plane->interrupts;
-    sigaddset(&signals, SIGCHLD);
-    bool failed = false;
-    int status = 0;
-    while (waitpid(pid, &status, WNOHANG) == 0) {
-        siginfo_t info = {0};
-        int received = sigwaitinfo(&signals, &info);
-        /* The terminal sends Ctrl-C to the command too. */
-        bool from_keyboard = info.si_code == SI_KERNEL && received != SIGHUP;
-        if (received > 0 && received != SIGCHLD && !from_keyboard)
-            kill(pid, received);
-        cleanup_error struct error *why = NULL;
-        if (!temporary_plane_check(plane, &why)) {
-            fprintf(stderr, "skiff: %s\n", error_message(why));
-            failed = true;
-        }
-    }
-    if (WIFSIGNALED(status))
-        return SIGNALED + WTERMSIG(status);
-    return failed ? PLANE_FAILED : WEXITSTATUS(status);
-}
-
-static int run_with_plane(struct temporary_plane *plane, char **words, const char *save,
-                          struct error **err)
-{
-    block_signals(&plane->interrupts);
-    if (!temporary_plane_start(plane, err))
-        return plane->interrupted_by ? SIGNALED + plane->interrupted_by : PLANE_FAILED;
-    set_environment(plane);
-    const struct bound_child child = {.argv = (const char *const *)words, .death_signal = SIGTERM};
-    pid_t pid = bound_child_start(&child, err);
-    if (pid < 0)
-        return errno == ENOENT ? NOT_FOUND : CANNOT_RUN;
-    int status = wait_for_command(plane, pid);
-    if (plane->faults.rules)
-        temporary_faults_report(&plane->faults, status != 0);
-    if (save && status)
-        error_setf(err, "the command has failed, so %s was not written", save);
-    else if (save && !temporary_plane_save(plane, save, err))
-        return PLANE_FAILED;
+    free(options.log);
     return status;
 }
 
 int test_command_main(char **argv)
 {
-    char **words = argv;
-    while (*words && !same_text(*words, "--"))
-        words++;
-    if (*words)
-        *words++ = NULL;
     cleanup_error struct error *err = NULL;
     struct invocation invocation = {0};
     cleanup_json cJSON *variables = cJSON_CreateObject();
-    struct temporary_plane plane = {.variables = variables};
-    int status = BAD_USAGE;
+    struct test_run run = {.plane.variables = variables};
+    user_command_take(&run.command, argv);
+    int status = STATUS_BAD_USAGE;
     bool parsed = invocation_parse(&command_test, argv, &invocation, &err);
     if (parsed && invocation_has(&invocation, "help")) {
         help_print_command(&command_test);
         status = 0;
-    } else if (!*words) {
+    } else if (!*run.command.words) {
         fprintf(stderr, "skiff: usage: skiff test %s\n", command_test.usage);
-    } else if (parsed && read_options(&invocation, &plane, &err)) {
-        status = run_with_plane(&plane, words, invocation_option(&invocation, "save"), &err);
+    } else if (parsed) {
+        status = run_test(&invocation, &run, &err);
     }
-    if (err && *words)
+    if (err && *run.command.words)
         fprintf(stderr, "skiff: %s\n", error_message(err));
-    temporary_plane_stop(&plane);
+    cJSON_Delete(run.plane.snapshot);
+    api_choice_clear(&run.plane.api);
+    temporary_faults_clear(&run.faults);
     invocation_clear(&invocation);
     return status;
 }

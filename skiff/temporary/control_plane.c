@@ -4,6 +4,7 @@
 #include "skiff/temporary/control_plane.h"
 #include <arpa/inet.h>
 #include <assert.h>
+#include <ctype.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -29,7 +30,7 @@
 #define CONTROLLER_FLAGS "--kubeconfig=./components.conf", TEST_CONTROLLER_FLAGS
 #define FEATURES_OF(plane)                                                                         \
     "--emulated-version", (plane)->api.version, "--feature-gates", (plane)->api.gates
-enum { POLL_MS = 3, LOG_TAIL_BYTES = 2000 };
+enum { POLL_MS = 3, COMPLAINTS_MAX = 5 };
 
 /* While the returned socket is open, the kernel gives the port to nobody who asks for a free one,
  * but a server can listen on it. */
@@ -81,6 +82,23 @@ static bool start_program(struct temporary_plane *plane, const char **argv, stru
     return pid > 0;
 }
 
+/* Appends the last lines of the program's log that are not for information or part of a backtrace.
+ */
+static void add_complaints(const struct temporary_plane *plane, const char *name, struct buf *out)
+{
+    cleanup_free char *path = mem_printf("%s/%s.log", plane->directory.path, name);
+    cleanup_free char *log = file_text(path);
+    const char *last[COMPLAINTS_MAX] = {0};
+    size_t count = 0;
+    char *rest = log;
+    for (const char *line; (line = strsep(&rest, "\n"));)
+        if (*line && !(*line == 'I' && isdigit((unsigned char)line[1])) && !strstr(line, "]   "))
+            last[count++ % COMPLAINTS_MAX] = line;
+    for (size_t i = count; i < count + COMPLAINTS_MAX; i++)
+        if (last[i % COMPLAINTS_MAX])
+            buf_printf(out, "\n  %s: %.1000s", name, last[i % COMPLAINTS_MAX]);
+}
+
 bool temporary_plane_check(struct temporary_plane *plane, struct error **err)
 {
     for (int i = 0; i < plane->program_count; i++) {
@@ -89,13 +107,11 @@ bool temporary_plane_check(struct temporary_plane *plane, struct error **err)
             continue;
         plane->programs[i].pid = 0;
         const char *name = plane->programs[i].name;
-        cleanup_free char *path = mem_printf("%s/%s.log", plane->directory.path, name);
-        cleanup_free char *log = file_text(path);
-        const char *tail = log ? log : "";
-        if (strlen(tail) > LOG_TAIL_BYTES)
-            tail += strlen(tail) - LOG_TAIL_BYTES;
-        error_setf(err, "%s has stopped (%s)\n%s", name,
-                   WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "it exited", tail);
+        cleanup_buf struct buf complaints = {0};
+        add_complaints(plane, name, &complaints);
+        error_setf(err, "%s has stopped (%s)%s", name,
+                   WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "it exited",
+                   buf_str(&complaints));
         return false;
     }
     return true;
@@ -118,7 +134,11 @@ static bool wait_for(struct temporary_plane *plane, const char *what,
         if (!temporary_plane_check(plane, err))
             return false;
         if (waited_ms / 1000 >= plane->timeout_seconds) {
-            error_setf(err, "timed out waiting for %s; --verbose shows the logs", what);
+            cleanup_buf struct buf complaints = {0};
+            for (int i = plane->program_count > 1; i < plane->program_count; i++)
+                add_complaints(plane, plane->programs[i].name, &complaints);
+            error_setf(err, "timed out waiting for %s; --verbose shows the whole logs%s", what,
+                       buf_str(&complaints));
             return false;
         }
     }
@@ -258,6 +278,7 @@ static bool create_storage_class(const struct temporary_plane *plane, struct err
     json_set_bool(class, "allowVolumeExpansion", true);
     cleanup_json cJSON *created =
         kube_create(plane->client, "/apis/storage.k8s.io/v1/storageclasses", class, err);
+    error_wrap(err, "create the nodes' StorageClass, for which storage.k8s.io/v1 must be on");
     return created != NULL;
 }
 
@@ -276,13 +297,8 @@ static bool start_nodes(struct temporary_plane *plane, struct error **err)
 
 bool temporary_plane_start(struct temporary_plane *plane, struct error **err)
 {
-    if (!temporary_directory_create(&plane->directory, err))
-        return false;
     plane->kubeconfig = mem_printf("%s/kubeconfig", plane->directory.path);
     plane->spared_kubeconfig = mem_printf("%s/spared.kubeconfig", plane->directory.path);
-    if (plane->faults.rules &&
-        !temporary_faults_install(&plane->faults, &plane->directory, plane->variables, err))
-        return false;
     int api_port = 0, peer_port = 0;
     cleanup_close int api_socket = reserve_port(&api_port, err);
     cleanup_close int peer_socket = api_socket < 0 ? -1 : reserve_port(&peer_port, err);
@@ -299,9 +315,8 @@ void temporary_plane_stop(struct temporary_plane *plane)
     while (plane->program_count)
         bound_child_kill(&plane->programs[--plane->program_count].pid);
     temporary_directory_remove(&plane->directory);
-    cJSON_Delete(plane->snapshot);
-    api_choice_clear(&plane->api);
     free(plane->kubeconfig);
     free(plane->spared_kubeconfig);
-    temporary_faults_clear(&plane->faults);
+    plane->client = NULL;
+    plane->kubeconfig = plane->spared_kubeconfig = NULL;
 }

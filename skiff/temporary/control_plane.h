@@ -5,7 +5,6 @@
 #include "skiff/temporary/directory.h"
 #include "common/json/json.h"
 #include "common/testing/api_choice.h"
-#include "skiff/temporary/faults.h"
 
 enum { TEMPORARY_PROGRAMS_MAX = 5 };
 
@@ -17,13 +16,12 @@ struct temporary_plane {
     cJSON *variables;        /* for the programs, by name; see common/testing/variables.h */
     cJSON *snapshot;         /* the manifest of the one to start from, or NULL */
     struct api_choice api;
-    struct temporary_faults faults;
     int64_t timeout_seconds;
-    sigset_t interrupts; /* blocked signals that cancel the start */
+    sigset_t interrupts;                  /* blocked signals that cancel the start */
+    struct temporary_directory directory; /* a new one for each start; a stop removes it */
 
     int interrupted_by;                   /* one of those, or 0 */
     char *kubeconfig, *spared_kubeconfig; /* paths; the second never gets a fault */
-    struct temporary_directory directory;
     struct kube_client *client;
     struct {
         const char *name;
@@ -36,4 +34,5 @@ struct temporary_plane {
 bool temporary_plane_start(struct temporary_plane *plane, struct error **err);
 /* Fails once for each program that has exited, with the end of its log. */
 bool temporary_plane_check(struct temporary_plane *plane, struct error **err);
+/* It can then be started again. */
 void temporary_plane_stop(struct temporary_plane *plane);

@@ -1,90 +1,121 @@
 #include "skiff/temporary/faults.h"
-#include <fcntl.h>
-#include <inttypes.h>
-#include <sys/stat.h>
 #include "common/base/mem.h"
-#include "common/base/number.h"
-#include "common/base/timefmt.h"
-#include "common/testing/fault_rules.h"
-#include "common/testing/variables.h"
+#include "common/base/text.h"
+#include "common/testing/fault_selectors.h"
 
-enum { SHOWN_FAULTS = 20, RANDOM_SEEDS = 1000000 };
+enum { NAMED_RULES_MAX = 20, NAMED_CLIENTS_MAX = 20 };
 
-static bool prepare_log(struct temporary_faults *faults, const char *path, struct error **err)
+bool temporary_faults_read(struct temporary_faults *faults, const char *setting, struct error **err)
 {
-    struct stat status;
-    cleanup_close int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
-    if (fd < 0 || fstat(fd, &status) != 0 ||
-        (S_ISREG(status.st_mode) && !(faults->log = realpath(path, NULL))))
-        error_set_errno(err, errno, "open %s", path);
-    else if (!faults->log)
-        error_setf(err, "--fault-log must name a regular file; --verbose prints the faults");
-    else
-        faults->log_start = status.st_size;
-    return faults->log != NULL;
-}
-
-bool temporary_faults_read(struct temporary_faults *faults, const char *setting, const char *seed,
-                           const char *log, struct error **err)
-{
-    faults->rules = fault_rules_read(setting, err);
-    struct fault_rules *rules = faults->rules ? fault_rules_parse(faults->rules, NULL, err) : NULL;
-    if (!rules) {
+    faults->text = fault_rules_read(setting, err);
+    faults->rules = faults->text ? fault_rules_parse(faults->text, NULL, err) : NULL;
+    if (!faults->rules) {
         error_wrap(err, "--faults %s", setting);
         return false;
     }
-    fault_rules_free(rules);
-    faults->seed = time_now_micros() % RANDOM_SEEDS;
-    if (seed && !number_parse(seed, 0, INT64_MAX, &faults->seed)) {
-        error_setf(err, "--seed must be a whole number, and not negative");
-        return false;
+    faults->fired = mem_alloc(faults->rules->count * sizeof *faults->fired);
+    faults->clients = cJSON_CreateObject();
+    return true;
+}
+
+void temporary_faults_note(struct temporary_faults *faults, const cJSON *record)
+{
+    size_t matched = (size_t)json_int(record, "matched", 0);
+    size_t fired = (size_t)json_int(record, "rule", 0);
+    if (matched && matched < faults->rules->count)
+        faults->rules->items[matched].has_matched = true;
+    if (fired && fired < faults->rules->count)
+        faults->fired[fired]++;
+    if (json_str(record, "client") &&
+        !same_text(json_str_or(record, "user", ""), FAULT_SPARED_USER)) {
+        cleanup_free char *name =
+            mem_printf("%.100s (%s)", json_str(record, "client"), json_str_or(record, "user", ""));
+        json_map_set(faults->clients, name, json_dup(record));
     }
-    return !log || prepare_log(faults, log, err);
 }
 
-bool temporary_faults_install(struct temporary_faults *faults,
-                              const struct temporary_directory *directory, cJSON *variables,
-                              struct error **err)
+/* Returns whether it has named one that selects clients. */
+static bool warn_of_rules(const struct temporary_faults *faults)
 {
-    cleanup_free char *path = mem_printf("%s/faults.yaml", directory->path),
-                      *seed = mem_printf("%" PRId64, faults->seed);
-    if (!faults->log)
-        faults->log = mem_printf("%s/faults.log", directory->path);
-    json_set_str(variables, VARIABLE_FAULTS, path);
-    json_set_str(variables, VARIABLE_SEED, seed);
-    json_set_str(variables, VARIABLE_FAULT_LOG, faults->log);
-    return temporary_directory_write(directory, "faults", ".yaml", faults->rules, err);
+    int count = 0;
+    bool names_clients = false;
+    for (size_t i = 1; i < faults->rules->count; i++) {
+        const struct fault_rule *rule = &faults->rules->items[i];
+        bool is_only_mix = rule->mix && faults->rules->count == 2 && !rule->fields->child->next;
+        if (faults->fired[i] || is_only_mix || (rule->has_matched && !rule->kind && !rule->mix) ||
+            ++count > NAMED_RULES_MAX)
+            continue;
+        cleanup_free char *text = json_text(rule->fields);
+        fprintf(stderr, "skiff: warning: rule %zu %s: %s\n", i,
+                rule->has_matched ? "matched, but injected no fault" : "never matched", text);
+        names_clients |= !rule->has_matched && json_get(rule->fields, "clients");
+    }
+    if (count > NAMED_RULES_MAX)
+        fprintf(stderr, "skiff: warning: %d more rules had no effect\n", count - NAMED_RULES_MAX);
+    return names_clients;
 }
 
-void temporary_faults_report(const struct temporary_faults *faults, bool has_failed)
+static bool was_seen(const struct temporary_faults *faults, const char *pattern)
 {
-    char *last[SHOWN_FAULTS] = {0};
-    cleanup_free char *line = NULL;
-    size_t count = 0, capacity = 0;
-    cleanup_fclose FILE *log = fopen(faults->log, "re");
-    if (!log || fseeko(log, faults->log_start, SEEK_SET) != 0) {
-        fprintf(stderr, "skiff: cannot read the faults of --seed %" PRId64 " from %s\n",
-                faults->seed, faults->log);
+    const cJSON *client;
+    cJSON_ArrayForEach (client, faults->clients)
+        if (fault_names_client(pattern,
+                               &(struct fault_subject){.program = json_str(client, "client"),
+                                                       .user = json_str_or(client, "user", "")}))
+            return true;
+    return same_text(pattern, FAULT_SPARED_USER);
+}
+
+static bool warn_of_spared(const struct temporary_faults *faults)
+{
+    bool has_warned = false;
+    cleanup_json cJSON *patterns = rule_file_split(faults->spared);
+    const cJSON *pattern;
+    cJSON_ArrayForEach (pattern, patterns)
+        if (!was_seen(faults, pattern->valuestring)) {
+            fprintf(stderr, "skiff: warning: --spare %s matched no client\n", pattern->valuestring);
+            has_warned = true;
+        }
+    return has_warned;
+}
+
+static void list_clients(const struct temporary_faults *faults)
+{
+    cleanup_buf struct buf names = {0};
+    int count = 0;
+    const cJSON *client;
+    cJSON_ArrayForEach (client, faults->clients)
+        if (count++ < NAMED_CLIENTS_MAX)
+            buf_printf(&names, "%s%s", names.len ? ", " : "", client->string);
+    if (count)
+        fprintf(stderr, "skiff: the clients were: %s%s\n", names.data,
+                count > NAMED_CLIENTS_MAX ? ", ..." : "");
+    else
+        fputs("skiff: the command sent no request that could get a fault. With envtest, "
+              "KUBEBUILDER_ASSETS must be Skiff's directory.\n",
+              stderr);
+}
+
+void temporary_faults_warn(const struct temporary_faults *faults)
+{
+    if (!faults->runs)
         return;
-    }
-    for (; getline(&line, &capacity, log) > 0; count++) {
-        free(last[count % SHOWN_FAULTS]);
-        last[count % SHOWN_FAULTS] = mem_strdup(line);
-    }
-    fprintf(stderr, "skiff: the command %s under %zu fault%s, with --seed %" PRId64 "%s\n",
-            has_failed ? "failed" : "passed", count, count == 1 ? "" : "s", faults->seed,
-            !has_failed || !count  ? ""
-            : count > SHOWN_FAULTS ? ". The last were:"
-                                   : ":");
-    for (size_t i = count; i < count + SHOWN_FAULTS; i++) {
-        if (has_failed && last[i % SHOWN_FAULTS])
-            fprintf(stderr, "  %s", last[i % SHOWN_FAULTS]);
-        free(last[i % SHOWN_FAULTS]);
-    }
+    int64_t total = 0;
+    for (size_t i = 0; i < faults->rules->count; i++)
+        total += faults->fired[i];
+    bool needs_clients = warn_of_rules(faults);
+    if (warn_of_spared(faults) || needs_clients || !total)
+        list_clients(faults);
+    if (!total)
+        fputs("\nskiff: WARNING: NO FAULT WAS INJECTED, so this result says nothing about "
+              "faults.\n\n",
+              stderr);
 }
 
 void temporary_faults_clear(struct temporary_faults *faults)
 {
-    free(faults->rules);
-    free(faults->log);
+    free(faults->text);
+    fault_rules_free(faults->rules);
+    free(faults->fired);
+    cJSON_Delete(faults->clients);
 }

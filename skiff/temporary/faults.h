@@ -1,22 +1,22 @@
-/* The part of `skiff test` in injecting faults: it checks the rules, and reports what happened. */
+/* The user's rules for faults in the API, and which of them have had an effect. */
 #pragma once
-#include "common/json/json.h"
-#include "skiff/temporary/directory.h"
+#include "common/testing/fault_rules.h"
 
 struct temporary_faults {
-    char *rules; /* their text; NULL without faults */
-    int64_t seed;
-    char *log;
-    off_t log_start; /* what is before it comes from earlier runs */
+    char *text; /* of the rules; NULL without faults */
+    struct fault_rules *rules;
+    const char *spared; /* the caller sets it; may be NULL */
+    /* Of all runs under these rules. */
+    int runs;
+    int64_t *fired; /* for each rule */
+    cJSON *clients; /* {"client": PROGRAM, "user": USER}, by "PROGRAM (USER)" */
 };
 
-/* `seed` and `log` may be NULL. */
-bool temporary_faults_read(struct temporary_faults *faults, const char *setting, const char *seed,
-                           const char *log, struct error **err);
-/* Writes the rules to the directory, and adds the variables that turn them on. */
-bool temporary_faults_install(struct temporary_faults *faults,
-                              const struct temporary_directory *directory, cJSON *variables,
-                              struct error **err);
-/* Prints the seed and the number of faults, and after a failure the last of them. */
-void temporary_faults_report(const struct temporary_faults *faults, bool has_failed);
+/* `setting` names a mix or a file. */
+bool temporary_faults_read(struct temporary_faults *faults, const char *setting,
+                           struct error **err);
+/* Takes note of a record of the journal (apiserver/faults/journal.h). */
+void temporary_faults_note(struct temporary_faults *faults, const cJSON *record);
+/* Names the rules and spared clients that had no effect, and says if there was no fault at all. */
+void temporary_faults_warn(const struct temporary_faults *faults);
 void temporary_faults_clear(struct temporary_faults *faults);

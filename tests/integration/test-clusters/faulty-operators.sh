@@ -1,25 +1,24 @@
 #!/usr/bin/env bash
-# faulty-operators.sh [SEEDS]: `--faults all` finds four classic bugs within 20 seeds, and the corrected operators pass SEEDS seeds (5).
+# faulty-operators.sh [SEEDS]: `--search` shrinks four classic bugs to one fault each, and the corrected operators pass SEEDS seeds (5).
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
+. tests/tools/test-plane.sh
 seeds=${1:-5}
-skiff_test=(build/bin/skiff test --controllers=serviceaccount)
+skiff_test=("$SKIFF" test --controllers=serviceaccount)
 operator=("$(python3 -c 'import sys; print(sys.executable)')" -B tests/integration/test-clusters/faults/operators.py)
+declare -A causes=([created-twice]='create of secrets .* its reply is lost' [early-finalizer]='delete of secrets .* is refused'
+    [stale-cache]='ADDED event of secrets .* comes late' [missed-deletion]='DELETED event of configmaps .* the watch expires')
 
-find_bug() {
-    local seed
-    for seed in {1..20}; do
-        "${skiff_test[@]}" --faults all --seed "$seed" -- "${operator[@]}" "$1" faulty &>/dev/null
-        (($? != 3)) || { echo "$seed" && return; }
-    done
-    return 1
-}
 passes_all() { seq "$seeds" | xargs -P 4 -I SEED "${skiff_test[@]}" --faults all --seed SEED -- "${operator[@]}" "$1" correct; }
+search() { "${skiff_test[@]}" --faults all --seed 1 --search 5m --write-rules "$work/rules" -- "${operator[@]}" "$1" faulty; }
 
-for name in created-twice early-finalizer stale-cache missed-deletion; do
+for name in "${!causes[@]}"; do
     # On a busy machine, a watch can lag without our help.
-    check "$name passes without faults" eventually 10 "${skiff_test[@]}" -- "${operator[@]}" $name faulty
-    check "  is caught under faults" find_bug $name && echo "        by seed $LAST_OUTPUT"
-    check "  and its corrected twin passes $seeds seeds" passes_all $name
+    check "$name is shrunk" eventually 10 fails_with "It fails when the 1st ${causes[$name]}.*" search "$name"
+    check_output "  to one fault" '^1$' grep -c fault: "$work/rules"
+    check_fails "  whose file shows the bug" 'expected [01] Secret' \
+        "${skiff_test[@]}" --faults "$work/rules" -- "${operator[@]}" "$name" faulty
+    check "  and not in its corrected twin" "${skiff_test[@]}" --faults "$work/rules" -- "${operator[@]}" "$name" correct
+    check "  which also passes $seeds seeds" passes_all "$name"
 done
 finish
