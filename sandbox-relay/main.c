@@ -9,13 +9,14 @@
 #include "sandbox-relay/resolver.h"
 
 static char *network_path, *kubeconfig, *report_file, *reserved_ports, *router, *proxy_address;
-static int64_t proxy_port;
+static int64_t proxy_port, ingress_port;
 
 static const struct flag flags[] = {
     {"network", FLAG_STRING, &network_path, "Path of the sandbox's network namespace"},
     {"kubeconfig", FLAG_STRING, &kubeconfig, "Publish the Services of this cluster on 127.0.0.1"},
     {"report-file", FLAG_STRING, &report_file, "File that lists the published ports"},
     {"reserved-ports", FLAG_STRING, &reserved_ports, "TCP ports not to publish: PORT,..."},
+    {"ingress-port", FLAG_INT, &ingress_port, "Publish only the ingress controller, at this port"},
     {"router-address", FLAG_STRING, &router,
      "Serve DNS and the proxy at this address of the sandbox"},
     {"proxy-address", FLAG_STRING, &proxy_address, "Address of a proxy on this computer"},
@@ -31,7 +32,8 @@ static bool start_publisher(int network, struct error **err)
     struct publisher_options options = {.client = component_connect(&config, "sandbox-relay", err),
                                         .network = network,
                                         .reserved_ports = reserved_ports,
-                                        .report_file = report_file};
+                                        .report_file = report_file,
+                                        .ingress_port = (int)ingress_port};
     return options.client && publisher_start(&options, err);
 }
 

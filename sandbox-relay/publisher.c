@@ -97,7 +97,10 @@ static void sync_ports(void)
 {
     struct strmap wanted = {0};
     cleanup_buf struct buf report = {0};
-    wanted_ports_list(&view, &wanted);
+    if (settings.ingress_port)
+        wanted_ports_of_ingress(&view, settings.ingress_port, &wanted);
+    else
+        wanted_ports_list(&view, &wanted);
     close_unwanted(&wanted);
     STRMAP_EACH (entry, &wanted) {
         const char *problem = publish(entry->key, entry->value);

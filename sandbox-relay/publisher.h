@@ -7,6 +7,7 @@ struct publisher_options {
     int network;                /* the namespace from which the nodes are reachable */
     const char *reserved_ports; /* TCP ports of the sandbox itself, separated by commas */
     const char *report_file;    /* gets a line for each port, with the reason if it is closed */
+    int ingress_port; /* if not 0, only this port is published, for the ingress controller */
 };
 
 /* Runs until the process ends. The options' strings must last as long. */

@@ -124,3 +124,16 @@ void wanted_ports_list(const struct cluster_view *view, struct strmap *out)
             add_ports(view, service, "port", out);
     }
 }
+
+void wanted_ports_of_ingress(const struct cluster_view *view, int number, struct strmap *out)
+{
+    cleanup_object struct kube_object *service =
+        informer_get(view->services, "ingress-nginx/ingress-nginx-controller");
+    const cJSON *ports = service ? json_path(service->json, "spec.ports") : NULL, *port;
+    cJSON_ArrayForEach (port, ports) {
+        if (json_int(port, "port", 0) != 80)
+            continue;
+        struct wanted_port wanted = {number, "TCP", targets_of(view, service, port)};
+        free(strmap_put(out, service->key, mem_dup(&wanted, sizeof wanted)));
+    }
+}

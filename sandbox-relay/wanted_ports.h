@@ -21,3 +21,5 @@ void cluster_view_start(struct cluster_view *view, struct kube_client *client,
 /* Fills a map from "NAMESPACE/SERVICE 127.0.0.1:PORT/PROTOCOL" to struct wanted_port, with the
  * oldest Service first. The caller frees the values. */
 void wanted_ports_list(const struct cluster_view *view, struct strmap *out);
+/* The same for one port, which leads to port 80 of the ingress controller's Service. */
+void wanted_ports_of_ingress(const struct cluster_view *view, int number, struct strmap *out);

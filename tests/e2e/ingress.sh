@@ -283,9 +283,9 @@ check "nginx is killed" on "$node" kill -9 "$(masters --newest)"
 nginx_is_new() { masters | grep -vxF "$before"; }
 check "is started again" eventually 30 nginx_is_new
 check "and serves again within a few seconds" eventually 8 get my-nest-app.local / -f
-# The way of the demo: kubectl port-forward on this machine.
+# The way of the demo: the relay on this machine.
 if ss -Htln 'sport = :8080' src 127.0.0.1 | grep -q .; then
-    check_output "curl http://my-nest-app.local:8080/ by kubectl port-forward" 'Hello from my-nest-app' eventually_output 15 Hello \
+    check_output "curl http://my-nest-app.local:8080/ through the relay" 'Hello from my-nest-app' eventually_output 15 Hello \
         curl -s -m 5 --noproxy '*' --resolve my-nest-app.local:8080:127.0.0.1 http://my-nest-app.local:8080/
 fi
 rm -f "$log"
