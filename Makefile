@@ -264,7 +264,7 @@ test-all:
 test-debian:
 	@deploy/install tests/packages.txt && tests/debian/run
 test-kind:
-	@tests/integration/install/kind.sh tutorial objects settings fields versions docker compose three-nodes three-restarts three-interrupted cni restart prepared prepared-docker set-ups
+	@tests/integration/install/kind.sh tutorial objects settings fields versions docker compose three-nodes three-restarts three-chaos three-interrupted cni restart prepared prepared-docker set-ups
 	@KIND=sid tests/integration/install/kind.sh tutorial objects settings fields versions cni prepared && tests/kind/apt && tests/kind/dockerfile
 test-release:
 	@tests/release/run

@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "skiff/agent/duplicate.h"
+#include "skiff/commands/chaos.h"
 #include "skiff/commands/help.h"
 #include "skiff/commands/image.h"
 #include "skiff/commands/sandbox.h"
@@ -54,7 +55,7 @@ static const struct command_group groups[] = {
               SANDBOX("host-start", "NAME...", "Switch hosts on"),
               SANDBOX("host-replace", "NAME", "Replace a host that is gone"),
               SANDBOX("configure", "--renew", "Renew the certificates of all hosts"))},
-    {"Test without a cluster", COMMANDS(&command_test)},
+    {"Test applications", COMMANDS(&command_test, &command_chaos)},
     {"Other commands",
      COMMANDS(PRINTS("settings", "[json]", "Print all settings with their defaults", 1),
               PRINTS("version", "", "Print the version", 0),
@@ -173,6 +174,8 @@ int main(int argc, char **argv)
     const struct command *command = find_command(argv[1], &err);
     if (command == &command_test)
         return test_command_main(argv + 1);
+    if (command == &command_chaos)
+        return chaos_command_main(argv + 1);
     int status = !command || !invocation_parse(command, argv + 1, &invocation, &err) ? 2
                  : run_command(command, &invocation, &err)                           ? 0
                                                                                      : 1;

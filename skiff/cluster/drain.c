@@ -17,13 +17,11 @@ static bool stays_with_node(const cJSON *pod)
     return false;
 }
 
-/* Returns why the pod is still there. The caller frees it. */
-static char *evict(struct kube_client *client, const cJSON *pod)
+char *drain_evict_pod(struct kube_client *client, const char *namespace, const char *name,
+                      bool is_deleted)
 {
-    const char *namespace = json_str_or(pod, "metadata.namespace", "");
-    const char *name = json_str_or(pod, "metadata.name", "");
     cleanup_error struct error *refusal = NULL;
-    if (!json_path(pod, "metadata.deletionTimestamp")) {
+    if (!is_deleted) {
         cleanup_free char *path = kube_path_new("v1", "pods", namespace, name, "eviction");
         cleanup_json cJSON *eviction = cJSON_CreateObject();
         json_set_str(eviction, "apiVersion", "policy/v1");
@@ -46,7 +44,9 @@ static bool is_empty(void *argument, struct error **err)
         if (stays_with_node(pod))
             continue;
         free(reason);
-        reason = evict(drain->client, pod);
+        reason = drain_evict_pod(drain->client, json_str_or(pod, "metadata.namespace", ""),
+                                 json_str_or(pod, "metadata.name", ""),
+                                 json_path(pod, "metadata.deletionTimestamp") != NULL);
     }
     if (reason)
         error_setf(err, "%s", reason);

@@ -7,8 +7,7 @@
 #include "skiff/machine/machine.h"
 #include "skiff/node/fallback.h"
 
-/* The caller frees the path. NULL if the sandbox's scripts are not installed. */
-static char *sandbox_directory(void)
+char *sandbox_directory(void)
 {
     cleanup_free char *sources = paths_find_shipped("deploy/package/../..");
     cleanup_free char *scripts = paths_find_shipped("deploy/up");

@@ -2,6 +2,8 @@
 #pragma once
 #include "skiff/commands/command.h"
 
+/* The caller frees the path. NULL if the sandbox's scripts are not installed. */
+char *sandbox_directory(void);
 /* Whether `skiff up` has made a sandbox on this machine. */
 bool sandbox_exists(void);
 /* Replaces this process with the script that has the command's name. Returns only on failure. */

@@ -69,6 +69,7 @@ other_pages=(docs/first-application.md docs/sandbox.md
     docs/{machines,upgrading}.md  # need real machines
     docs/remote-sites.md          # tests/integration/network/nat.sh and offline-restart.sh
     docs/maintenance.md           # tests/chaos/machines/maintenance.sh
+    docs/chaos.md                 # tests/chaos/application.sh
     docs/kind.md                  # tests/integration/install/kind.sh
     docs/three-nodes.md           # tests/kind/three.sh and tests/chaos/machines/three-nodes.sh
     docs/kind-reference.md        # tests/integration/install/kind.sh

@@ -19,7 +19,7 @@ check "five containers" started || { tail build/cluster.log; finish; exit; }
 kill -KILL "$up"
 { wait "$up"; } 2>/dev/null
 check "up again after a run that was killed" deploy/up || { finish; exit; }
-check_output "each copy of the demo answers through port-forward, ingress and Service" 'my-nest-app.local:8088/: Hello from my-nest-app-' printf '%s' "$LAST_OUTPUT"
+check_output "each copy of the demo answers through the relay, ingress and Service" 'my-nest-app.local:8088/: Hello from my-nest-app-' printf '%s' "$LAST_OUTPUT"
 check_equal "the containers are the hosts" "cp-1 cp-2 cp-3 worker-1 worker-2" "$(docker_ ps --format '{{.Names}}' | sed 's/^skiff-//' | sort | xargs)"
 check_output "nodes are Ready at their containers' addresses" '^worker-1=10.89.0.21=True worker-2=10.89.0.22=True' k get nodes \
     -o 'jsonpath={range .items[*]}{.metadata.name}={.status.addresses[0].address}={.status.conditions[?(@.type=="Ready")].status} {end}'
@@ -76,6 +76,8 @@ check_fails "it is off" 'host worker-1 is not running' on worker-1 true
 check "it is switched on again" deploy/host-start worker-1
 check "its pod runs again" eventually 60 all worker-2 "$ip"
 check_equal "and is the same" "$uid" "$(pod_uids -l app=web)"
+check_output "skiff chaos breaks such hosts too" 'passed under 3 faults' build/bin/skiff chaos --timeout $((60 * PATIENCE))s \
+    --fault kill:hosts-docker/web,partition:worker-2,pause:store-leader --for 1s
 
 trap - EXIT
 check "down" deploy/down

@@ -7,6 +7,8 @@
 #include "skiff/base/bolt.h"
 #include "skiff/base/network.h"
 #include "skiff/base/toml_tree.h"
+#include "skiff/chaos/plan.h"
+#include "skiff/chaos/rules.h"
 #include "skiff/cluster/manifests.h"
 #include "skiff/cluster/token.h"
 #include "skiff/kubeadm/translate.h"
@@ -37,6 +39,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         free(settings_file_update(text, settings));
     }
     encryption_check_against("", text, text + strlen(text) / 2, NULL);
+    cJSON_Delete(chaos_rules_parse(text, &(int64_t){0}, NULL));
+    cJSON_Delete(chaos_rules_from_names(text, NULL, NULL));
+    cJSON_Delete(chaos_kinds_parse(text));
     free(image_full_name(text, NULL));
     cleanup_json cJSON *drop_ins = cJSON_CreateObject();
     json_map_set_str(drop_ins, "a.toml", text);

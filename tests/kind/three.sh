@@ -67,6 +67,21 @@ step_three-nodes() {
     remove_three
 }
 
+step_three-chaos() {
+    local chaos=(env "XDG_STATE_HOME=$WORK/state" build/bin/skiff chaos --timeout $((120 * PATIENCE))s)
+    local demo=my-nest-app/my-nest-app
+    start_three 'The other two continue' || return
+    kubectl --namespace my-nest-app create ingress probe --class nginx --rule 'demo.localhost/*=my-nest-app:80' >/dev/null
+    check_output "the demo survives each fault of skiff chaos" 'passed under 6 faults' "${chaos[@]}" --probe http://demo.localhost:8080/ \
+        --max-downtime 9s --fault "kill:$demo,pause:$demo,pause:store-leader,partition:skiff-2,power-off:skiff-1,drain:$demo"
+    echo "$LAST_OUTPUT"
+    "${chaos[@]}" --hold --fault power-off:skiff-1,skiff-2,skiff-3 -- sh -c "kill -KILL \$PPID" >/dev/null
+    check_empty "a killed run leaves all three off" docker ps --quiet --filter 'name=skiff-[123]'
+    check_output "the next one starts them" 'Undoing what an earlier run has left' "${chaos[@]}" --undo
+    check_whole "after the chaos"
+    remove_three
+}
+
 check_store_that_cannot_start() {
     local node
     docker exec skiff-3 sh -c 'echo damaged >/var/lib/etcd-lite/data/member/identity.json'

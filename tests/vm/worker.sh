@@ -207,6 +207,9 @@ check_equal "and is the same" "$uids" "$(pod_uids)"
 for client in "${WORKERS[@]}"; do
     check "both pods answer the one on $client" eventually 60 both "$client" "$ip"
 done
+check_output "skiff chaos breaks a virtual machine too" 'passed under 4 faults' build/bin/skiff chaos --namespace vm --for 3s \
+    --fault kill:vm/web,pause:kubelet@worker-2,partition:worker-2,power-off:worker-2
+echo "$LAST_OUTPUT"
 trap - EXIT
 check "down" deploy/down
 finish
