@@ -2,19 +2,17 @@
 
 A fault takes all its random choices before it looks at the cluster, so a seed always gives the same faults."""
 import contextlib
-import itertools
 import random
-import signal
 import time
 from typing import Callable, ContextManager, Iterator
 
 import hosts
 import report
+from held import held
 from hosts import CONTROL_PLANES, HOSTS, WORKERS, Host
 
 CONTROL_PLANE_PROGRAMS = ["etcd-lite", "apiserver", "controller-manager", "scheduler"]
 WORKER_PROGRAMS = ["kubelet", "containerd", "kube-proxy", "containerd-shim"]
-_table_numbers = itertools.count()
 
 
 def names(chosen: list[Host]) -> str:
@@ -26,28 +24,22 @@ def some_hosts(rng: random.Random) -> list[Host]:
     return rng.choice(groups)
 
 
-def some_processes(rng: random.Random, verb: str) -> list[tuple[Host, int]]:
+def as_target(chosen: list[Host]) -> str:
+    return ",".join(host.name for host in chosen)
+
+
+def signal_program(rng: random.Random, fault: str) -> ContextManager[None]:
     group, programs = rng.choice([(CONTROL_PLANES, CONTROL_PLANE_PROGRAMS), (WORKERS, WORKER_PROGRAMS)])
     program, chosen, nth = rng.choice(programs), rng.sample(group, rng.randint(1, len(group))), rng.randrange(1000)
-    report.say(f"{verb} {program} on {names(chosen)}")
-    return [(host, pids[nth % len(pids)]) for host in chosen if (pids := list(host.processes(program)))]
+    return held(fault, f"{program}@{as_target(chosen)}", {"replica": nth})
 
 
-@contextlib.contextmanager
-def kill(rng: random.Random) -> Iterator[None]:
-    for host, pid in some_processes(rng, "kill"):
-        host.kill(pid)
-    yield
+def kill(rng: random.Random) -> ContextManager[None]:
+    return signal_program(rng, "kill")
 
 
-@contextlib.contextmanager
-def pause(rng: random.Random) -> Iterator[None]:
-    processes = some_processes(rng, "pause")
-    for host, pid in processes:
-        host.kill(pid, signal.SIGSTOP)
-    yield
-    for host, pid in processes:
-        host.kill(pid, signal.SIGCONT)
+def pause(rng: random.Random) -> ContextManager[None]:
+    return signal_program(rng, "pause")
 
 
 @contextlib.contextmanager
@@ -66,24 +58,17 @@ def without_power(chosen: list[Host]) -> Iterator[None]:
         host.power_on()
 
 
-@contextlib.contextmanager
-def partition(rng: random.Random) -> Iterator[None]:
-    """Drops packets on the switch. The test's own clients still reach all hosts, also those in a minority."""
+def partition(rng: random.Random) -> ContextManager[None]:
+    """The test's own clients still reach all hosts, also those in a minority."""
     one, other, *rest = rng.sample(HOSTS, len(HOSTS))
-    others, pair = (f"{{ {', '.join(host.port for host in group)} }}" for group in (rest, [one, other]))
-    to_switch = f'chain input {{ type filter hook input priority 0; iifname "{one.port}" drop; }}'  # the load balancer is there
-    text, rules, more = rng.choice([
-        (f"isolate {one.name}", f"iifname {one.port} oifname != v-test drop; oifname {one.port} iifname != v-test drop", to_switch),
-        (f"drop what other hosts send to {one.name}", f"oifname {one.port} iifname != v-test drop", ""),
-        (f"cut the link between {one.name} and {other.name}", f"iifname {pair} oifname {pair} drop", ""),
-        (f"split {names([one, other])} from the others", f"iifname {pair} oifname {others} drop; iifname {others} oifname {pair} drop", ""),
-        (f"drop 30 % of the packets of {one.name}", f"iifname {one.port} numgen random mod 100 < 30 drop", ""),
+    chosen, fields = rng.choice([
+        ([one], {}),
+        ([one], {"from": as_target([other, *rest]), "one-way": True}),
+        ([one], {"from": other.name}),
+        ([one, other], {"from": as_target(rest)}),
+        ([one], {"one-way": True, "loss": 30}),
     ])
-    report.say(text)
-    table = f"table bridge partition{next(_table_numbers)}"
-    hosts.on_switch("nft", "-f", "-", stdin=f"{table} {{\nchain forward {{ type filter hook forward priority 0; {rules}; }}\n{more}\n}}\n")
-    yield
-    hosts.on_switch("nft", f"delete {table}")
+    return held("partition", as_target(chosen), fields)
 
 
 @contextlib.contextmanager
@@ -121,7 +106,8 @@ NETWORK_DAMAGE = [
     "nft flush ruleset",
     "ip route flush root 10.244.0.0/16; ip -6 route flush root fd00:10:244::/56",
     "ip address save dev eth0 >/run/addresses; ip link set eth0 down; sleep 0.5; ip link set eth0 up; ip address restore </run/addresses",
-    "[ -e /run/ruleset ] || { echo flush ruleset; nft list ruleset; } >/run/ruleset; nft -f /run/ruleset",
+    "[ -e /run/ruleset ] || { echo flush ruleset; nft list ruleset | sed '/^table inet skiff-chaos/,/^}/d'; } >/run/ruleset; "
+    "nft -f /run/ruleset",
     "ip link set cni0 down",
     "ip address flush dev cni0",
     "ip link delete cni0",

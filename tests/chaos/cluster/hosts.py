@@ -5,7 +5,6 @@ import fcntl
 import json
 import os
 import random
-import signal
 import struct
 import subprocess
 import time
@@ -158,10 +157,6 @@ class Host:
                 if process_file(pid, "comm").strip() == program[:15] and os.path.samefile(f"/proc/{pid}/ns/pid", f"/proc/{self.init_pid()}/ns/pid"):
                     yield pid
 
-    def kill(self, pid: int, number: int = signal.SIGKILL) -> None:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, number)
-
     def scramble_unsynced_files(self) -> None:
         """Where ext4 leaves an unsynced file empty, other disks leave garbage. These files are never synced."""
         rng = random.Random(f"{self.name}/{report.counts['power cuts']}")
@@ -214,10 +209,6 @@ def store_leader() -> Host | None:
             if status.get("leader") == status["header"]["member_id"]:
                 return host
     return None
-
-
-def on_switch(*command: str, stdin: str = "") -> None:
-    run("nsenter", "--net=/run/netns/skiff", *command, stdin=stdin)
 
 
 def plug_in_test() -> None:

@@ -1,6 +1,5 @@
 """Fixed situations that run before the random faults."""
 import contextlib
-import signal
 import time
 from pathlib import Path
 from typing import Callable, TypeVar
@@ -10,6 +9,7 @@ import hosts
 import report
 import slowness
 from api import TIME_SCALE, Client, Unavailable, name_of, revision
+from held import held
 from hosts import HOSTS, WORKERS
 from ledger import LEDGER, PRIMARY_PORT, REPLICA_PORT
 from load import Load
@@ -137,14 +137,11 @@ def sabotage(load: Load) -> None:
 
     report.say("sabotage: force the deletion of a StatefulSet's pod while its kubelet is paused")
     node = client.call("GET", f"{PODS}/member-0")["spec"]["nodeName"]
-    worker = next(host for host in WORKERS if host.name == node)
-    kubelet = next(worker.processes("kubelet"))
-    worker.kill(kubelet, signal.SIGSTOP)
-    client.call("PATCH", f"/api/v1/nodes/{node}", {"spec": {"unschedulable": True}})  # which also prevents convergence
-    client.call("DELETE", f"{PODS}/member-0?gracePeriodSeconds=0")
-    with contextlib.suppress(TimeoutError):
-        hosts.wait_for("the second pod", lambda: report.violations["identity"], 5)
-    worker.kill(kubelet, signal.SIGCONT)
+    with held("pause", f"kubelet@{node}"):
+        client.call("PATCH", f"/api/v1/nodes/{node}", {"spec": {"unschedulable": True}})  # which also prevents convergence
+        client.call("DELETE", f"{PODS}/member-0?gracePeriodSeconds=0")
+        with contextlib.suppress(TimeoutError):
+            hosts.wait_for("the second pod", lambda: report.violations["identity"], 5)
 
     report.say("sabotage: let PostgreSQL acknowledge commits before it flushes them, and cut the power")
     with load.database.cursor(PRIMARY_PORT) as cursor:
