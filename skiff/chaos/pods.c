@@ -84,7 +84,9 @@ cJSON *pods_read(const struct test_cluster *cluster, const cJSON *namespaces, st
     size_t count = 0;
     const cJSON *pod;
     cJSON_ArrayForEach (pod, json_get(list, "items")) {
-        if (same_text(text_at(owner_of(pod), "kind"), "Job") ||
+        const char *ns = text_at(pod, "metadata.namespace");
+        if ((namespaces->child && !json_has_str(namespaces, ns) && !one_of(ns, SKIFF_NAMESPACES)) ||
+            same_text(text_at(owner_of(pod), "kind"), "Job") ||
             same_text(text_at(pod, "spec.restartPolicy"), "Never") ||
             one_of(text_at(pod, "status.phase"), "Succeeded,Failed"))
             continue;

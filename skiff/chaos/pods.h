@@ -5,7 +5,8 @@
 #pragma once
 #include "skiff/chaos/test_cluster.h"
 
-/* `namespaces` is the application's, as an array; if that is empty, all but Skiff's. */
+/* `namespaces` is the application's, as an array; if that is empty, all but Skiff's. Only
+ * its pods and Skiff's are read. */
 cJSON *pods_read(const struct test_cluster *cluster, const cJSON *namespaces, struct error **err);
 /* Of the ready pods of this workload or with this name, the one with this index, modulo their
  * number; or NULL. */
