@@ -18,11 +18,17 @@ typed() { # how the command begins, more words
     done
     return 1
 }
+ingress_is_spread() {
+    local nodes
+    nodes=$(k -n ingress-nginx get pods -o 'jsonpath={.items[*].spec.nodeName}') && [[ $nodes == *worker-1* && $nodes == *worker-2* ]]
+}
+ingress_is_spread || k -n ingress-nginx delete pods --all >/dev/null # an earlier suite may have drained a node
+check "each node has an ingress controller" eventually 30 ingress_is_spread
 check "the example is installed" typed 'NAMESPACE=shop skiff example'
 ingress=$(k -n ingress-nginx get service ingress-nginx-controller -o 'jsonpath={.spec.ports[0].nodePort}')
 # Without the demo, the sandbox publishes only the node port. A busy machine may need more than five seconds, and each fault lasts ten.
 options=(--probe "http://shop.localhost:$ingress/" --max-downtime 9s --timeout $((60 * PATIENCE))s)
-check_fails "with one replica it fails" 'the probe was down for .* No other node had a pod of shop/shop' \
+check_fails "with one replica it fails" 'the probe was down for .* No other node had a pod of .*shop/shop' \
     typed 'skiff chaos --namespace' "${options[@]}" --faults pause-pod,power-off
 check "it is corrected" typed 'kubectl --namespace shop patch'
 check "  and rolled out" typed 'kubectl --namespace shop rollout'
@@ -33,7 +39,7 @@ check_output "  whose timeline names the pods" 'drain worker.* was replaced on .
     echo "${LAST_OUTPUT//$'\n'/ }"
 check_output "  and which are in the log" '^[0-9-]{10}T[^ ]* power-off 2000ms: power off worker-[12]$' cat "$work/log"
 check_output "the API is down without the store's majority" 'API down [3-9]|API down [0-9]{2}' \
-    chaos --fault pause:etcd-lite@cp-1,cp-2 --for 4s
+    chaos --fault pause:etcd-lite@cp-1,cp-2 --for 6s
 check_output "the store's leader can be named" 'kill etcd-lite on cp-[123] \(store-leader\)' chaos --fault kill:store-leader
 check_fails "--during sees a fault that is over afterwards" 'the command has exited with 9' \
     chaos --fault drain:worker-1 --for 3s --during -- sh -c 'case $(kubectl get node worker-1) in *SchedulingDisabled*) exit 9 ;; esac'

@@ -11,10 +11,14 @@ declare -A causes=([created-twice]='create of secrets .* its reply is lost' [ear
 
 passes_all() { seq "$seeds" | xargs -P 4 -I SEED "${skiff_test[@]}" --faults all --seed SEED -- "${operator[@]}" "$1" correct; }
 search() { "${skiff_test[@]}" --faults all --seed 1 --search 5m --write-rules "$work/rules" -- "${operator[@]}" "$1" faulty; }
+# On a busy machine, a watch can lag without our help, and then the search refuses to go on.
+is_shrunk() {
+    for _ in 1 2 3 4; do fails_with "It fails when the 1st ${causes[$1]}" search "$1" && return; done
+    return 1
+}
 
 for name in "${!causes[@]}"; do
-    # On a busy machine, a watch can lag without our help.
-    check "$name is shrunk" eventually 10 fails_with "It fails when the 1st ${causes[$name]}.*" search "$name"
+    check "$name is shrunk" is_shrunk "$name"
     check_output "  to one fault" '^1$' grep -c fault: "$work/rules"
     check_fails "  whose file shows the bug" 'expected [01] Secret' \
         "${skiff_test[@]}" --faults "$work/rules" -- "${operator[@]}" "$name" faulty

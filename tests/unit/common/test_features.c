@@ -7,7 +7,8 @@
 
 static bool configure(const char *version, const char *gates, const char *gates_of_file)
 {
-    feature_flags = (struct feature_flags){(char *)version, (char *)gates, (char *)gates_of_file};
+    feature_flags =
+        (struct feature_flags){(char *)version, (char *)gates, (char *)gates_of_file, false};
     return features_configure(NULL);
 }
 
