@@ -61,22 +61,35 @@ char *fault_rules_read(const char *setting, struct error **err)
     return rule_file_read(setting, "must be all, controller, mild or a file of rules", err);
 }
 
+/* YAML reads 429 and 500 as numbers. The caller frees it. */
+static char *name_of_fault(const cJSON *fields)
+{
+    const cJSON *value = json_get(fields, "fault");
+    return cJSON_IsNumber(value) ? json_text(value) : mem_strdup(json_str_or(fields, "fault", ""));
+}
+
+enum fault_kind fault_kind_of(const cJSON *fields)
+{
+    cleanup_free char *name = name_of_fault(fields);
+    enum fault_kind kind = FAULT_KINDS - 1;
+    while (kind && !same_text(name, fault_names[kind]))
+        kind--;
+    return kind;
+}
+
 static bool read_kind(struct fault_rule *rule, struct error **err)
 {
-    const cJSON *value = json_get(rule->fields, "fault");
-    cleanup_free char *name = cJSON_IsNumber(value)
-                                  ? json_text(value)
-                                  : mem_strdup(json_str_or(rule->fields, "fault", ""));
+    cleanup_free char *name = name_of_fault(rule->fields);
     if (find_mix(name)) {
         rule->mix = fault_rules_parse(find_mix(name), NULL, err);
         return rule->mix != NULL;
     }
+    rule->kind = fault_kind_of(rule->fields);
+    if (same_text(name, fault_names[rule->kind]))
+        return true;
     cleanup_buf struct buf names = {0};
-    for (rule->kind = 0; rule->kind < FAULT_KINDS; rule->kind++) {
-        if (same_text(name, fault_names[rule->kind]))
-            return true;
-        buf_printf(&names, "%s, ", fault_names[rule->kind]);
-    }
+    for (size_t i = 0; i < FAULT_KINDS; i++)
+        buf_printf(&names, "%s, ", fault_names[i]);
     error_setf(err, "fault must be one of %sall, controller and mild", names.data);
     return false;
 }

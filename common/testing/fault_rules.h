@@ -54,6 +54,8 @@ char *fault_rules_read(const char *setting, struct error **err);
 /* `spared` is a comma-separated list of clients, or NULL. */
 struct fault_rules *fault_rules_parse(const char *text, const char *spared, struct error **err);
 void fault_rules_free(struct fault_rules *rules);
+/* Of a rule as it is written. FAULT_NONE also for a mix or a wrong name. */
+enum fault_kind fault_kind_of(const cJSON *fields);
 
 /* --- fault_choice.c --- */
 /* A request, or an event of a watch. What does not apply is "". */

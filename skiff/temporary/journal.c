@@ -11,20 +11,16 @@ enum { LATE_MS = 5000, SHOWN_MAX = 20 };
 /* Events are written without a guarantee. After a conflict there may be nothing left to do. */
 static int suspicion_of(const cJSON *fault)
 {
-    static const char *const ascending[] = {"429",          "watch-end", "slow",
-                                            "watch-lag",    "conflict",  "500",
-                                            "watch-expire", "restart",   "lost-reply"};
+    static const int ranks[FAULT_KINDS] = {
+        [FAULT_429] = 1,          [FAULT_WATCH_END] = 2, [FAULT_SLOW] = 3,
+        [FAULT_WATCH_LAG] = 4,    [FAULT_CONFLICT] = 5,  [FAULT_500] = 6,
+        [FAULT_WATCH_EXPIRE] = 7, [FAULT_RESTART] = 8,   [FAULT_LOST_REPLY] = 9};
     const cJSON *rule = json_get(fault, "repeat");
-    cleanup_free char *number = mem_printf("%" PRId64, json_int(rule, "fault", 0));
-    int rank = 0;
-    for (int i = 0; i < (int)ARRAY_LEN(ascending); i++)
-        if (same_text(json_str_or(rule, "fault", number), ascending[i]))
-            rank = i + 1;
     if (one_of(json_str_or(rule, "resources", ""), "events,events.events.k8s.io"))
         return 0;
     bool is_abandoned =
         json_bool(fault, "write", false) && json_int(fault, "repeatedAfter", LATE_MS) >= LATE_MS;
-    return rank + (is_abandoned ? SUSPICION_HIGH : 0);
+    return ranks[fault_kind_of(rule)] + (is_abandoned ? SUSPICION_HIGH : 0);
 }
 
 cJSON *journal_read(const char *path, struct temporary_faults *faults, struct error **err)

@@ -7,15 +7,6 @@
 
 enum { FEW_RULES = 8 };
 
-static enum fault_kind kind_of(const cJSON *rule)
-{
-    cleanup_free char *number = mem_printf("%" PRId64, json_int(rule, "fault", 0));
-    enum fault_kind kind = FAULT_KINDS - 1;
-    while (kind && !same_text(fault_names[kind], json_str_or(rule, "fault", number)))
-        kind--;
-    return kind;
-}
-
 /* The same for all faults whose requests are counted together. */
 static char *selectors_of(const cJSON *rule)
 {
@@ -48,7 +39,7 @@ cJSON *replay_rules(const cJSON *faults, const bool *chosen, int variant)
             json_set_str(exact, "changes", json_str(fault, "changes"));
             json_set_int(exact, "nth", json_int(fault, "nth", 1));
         }
-        enum fault_kind kind = kind_of(exact);
+        enum fault_kind kind = fault_kind_of(exact);
         cleanup_free char *selectors = selectors_of(exact);
         if (!*chosen++) {
             strmap_count(&dropped_failures, selectors,
@@ -97,7 +88,7 @@ void replay_describe(const cJSON *rule, struct buf *out)
     const char *event = json_str(rule, "events"), *name = json_str(rule, "names");
     const char *ns = json_str(rule, "namespaces");
     int64_t nth = json_int(rule, "nth", 1);
-    enum fault_kind kind = kind_of(rule);
+    enum fault_kind kind = fault_kind_of(rule);
     buf_printf(out, "the %" PRId64 "%s %s%s of %s", nth, ordinal_suffix(nth),
                event ? event : json_str_or(rule, "verbs", ""), event ? " event" : "",
                json_str_or(rule, "resources", ""));
