@@ -4,7 +4,6 @@
 #include "skiff/commands/chaos.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "common/program/component.h"
 #include "common/testing/rule_file.h"
 #include "skiff/chaos/plan.h"
 #include "skiff/chaos/rules.h"
@@ -63,14 +62,13 @@ static bool check_combination(const struct invocation *invocation, const struct 
         {"fault", "faults,duration"},
         {"hold", "duration,probe,for,during,setup,search"},
         {"undo", "duration,probe,faults,fault,during,hold,setup,search"}};
-    const cJSON *option;
-    for (size_t i = 0; i < ARRAY_LEN(conflicts); i++)
-        cJSON_ArrayForEach (option, invocation->options)
-            if (invocation_has(invocation, conflicts[i][0]) &&
-                one_of(option->string, conflicts[i][1])) {
-                error_setf(err, "--%s cannot be used with --%s", conflicts[i][0], option->string);
-                return false;
-            }
+    for (size_t i = 0; i < ARRAY_LEN(conflicts); i++) {
+        const char *other = invocation_find_option(invocation, conflicts[i][1]);
+        if (other && invocation_has(invocation, conflicts[i][0])) {
+            error_setf(err, "--%s cannot be used with --%s", conflicts[i][0], other);
+            return false;
+        }
+    }
     bool holds = invocation_has(invocation, "hold");
     if (invocation_has(invocation, "for") && !invocation_has(invocation, "fault"))
         error_setf(err, "--for needs --fault");
@@ -110,16 +108,6 @@ static bool read_faults(const struct invocation *invocation, struct chaos *chaos
     return chaos->rules != NULL;
 }
 
-/* Leaves *ms alone if the option was not given. */
-static bool read_duration(const struct invocation *invocation, const char *option, int64_t *ms,
-                          struct error **err)
-{
-    int64_t seconds;
-    return !invocation_has(invocation, option) ||
-           (invocation_seconds(invocation, option, &seconds, err) &&
-            component_parse_duration(invocation_option(invocation, option), ms));
-}
-
 static bool read_options(const struct invocation *invocation, struct chaos *chaos,
                          struct fault_options *options, struct error **err)
 {
@@ -131,9 +119,9 @@ static bool read_options(const struct invocation *invocation, struct chaos *chao
     chaos->duration_ms = DEFAULT_DURATION_MS;
     chaos->downtime_max_ms = chaos->timeout_ms = -1;
     if (!read_faults(invocation, chaos, &seed, err) || !check_combination(invocation, chaos, err) ||
-        !read_duration(invocation, "duration", &chaos->duration_ms, err) ||
-        !read_duration(invocation, "max-downtime", &chaos->downtime_max_ms, err) ||
-        !read_duration(invocation, "timeout", &chaos->timeout_ms, err) ||
+        !invocation_milliseconds(invocation, "duration", &chaos->duration_ms, err) ||
+        !invocation_milliseconds(invocation, "max-downtime", &chaos->downtime_max_ms, err) ||
+        !invocation_milliseconds(invocation, "timeout", &chaos->timeout_ms, err) ||
         !fault_options_read(invocation, options, err))
         return false;
     options->seed = options->seed < 0 ? seed : options->seed;

@@ -97,19 +97,39 @@ const char *invocation_argument(const struct invocation *invocation, int index)
     return cJSON_GetStringValue(cJSON_GetArrayItem(invocation->arguments, index));
 }
 
-bool invocation_seconds(const struct invocation *invocation, const char *option, int64_t *seconds,
-                        struct error **err)
+bool invocation_milliseconds(const struct invocation *invocation, const char *option, int64_t *ms,
+                             struct error **err)
 {
     const char *text = invocation_option(invocation, option);
-    int64_t ms = 0;
+    int64_t given = 0;
     if (!text)
         return true;
-    if (!component_parse_duration(text, &ms) || ms < 0) {
+    if (!component_parse_duration(text, &given) || given < 0) {
         error_setf(err, "--%s must be a duration such as 30m or 24h", option);
         return false;
     }
-    *seconds = (ms + 999) / 1000;
+    *ms = given;
     return true;
+}
+
+bool invocation_seconds(const struct invocation *invocation, const char *option, int64_t *seconds,
+                        struct error **err)
+{
+    int64_t ms = -1;
+    if (!invocation_milliseconds(invocation, option, &ms, err))
+        return false;
+    if (ms >= 0)
+        *seconds = (ms + 999) / 1000;
+    return true;
+}
+
+const char *invocation_find_option(const struct invocation *invocation, const char *names)
+{
+    const cJSON *option;
+    cJSON_ArrayForEach (option, invocation->options)
+        if (one_of(option->string, names))
+            return option->string;
+    return NULL;
 }
 
 bool invocation_confirm(const struct invocation *invocation, const char *question,

@@ -59,7 +59,11 @@ bool invocation_has(const struct invocation *invocation, const char *option);
 /* These return NULL for what was not given. */
 const char *invocation_option(const struct invocation *invocation, const char *option);
 const char *invocation_argument(const struct invocation *invocation, int index);
-/* Leaves *seconds alone if the option was not given. */
+/* The name of the first given option that is in a list joined by commas, or NULL. */
+const char *invocation_find_option(const struct invocation *invocation, const char *names);
+/* These leave the result alone if the option was not given. Seconds are rounded up. */
+bool invocation_milliseconds(const struct invocation *invocation, const char *option, int64_t *ms,
+                             struct error **err);
 bool invocation_seconds(const struct invocation *invocation, const char *option, int64_t *seconds,
                         struct error **err);
 /* Asks the user, unless --yes or --dry-run was given. */

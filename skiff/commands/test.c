@@ -15,6 +15,7 @@
 #include "skiff/temporary/replay.h"
 #include "skiff/temporary/test_run.h"
 
+#define OPTIONS_THAT_NEED_FAULTS "seed,spare,fault-log,search,write-rules"
 enum { NODES_MAX = 5000, DEFAULT_TIMEOUT_SECONDS = 240 };
 
 const struct command command_test = {
@@ -79,13 +80,12 @@ static bool joins_outer_faults(const struct invocation *invocation, cJSON *varia
 {
     static const char *const names[] = {VARIABLE_FAULTS, VARIABLE_SEED, VARIABLE_SPARE,
                                         VARIABLE_FAULT_LOG, VARIABLE_JOURNAL};
-    const cJSON *option;
-    cJSON_ArrayForEach (option, invocation->options)
-        if (one_of(option->string, "faults,seed,spare,fault-log,search,write-rules"))
-            return false;
-    for (size_t i = 0; i < ARRAY_LEN(names) && getenv(VARIABLE_JOURNAL); i++)
+    if (!getenv(VARIABLE_JOURNAL) ||
+        invocation_find_option(invocation, "faults," OPTIONS_THAT_NEED_FAULTS))
+        return false;
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
         json_set_str(variables, names[i], getenv(names[i]));
-    return getenv(VARIABLE_JOURNAL) != NULL;
+    return true;
 }
 
 static bool read_fault_options(struct invocation *invocation, struct test_run *run,
@@ -95,13 +95,10 @@ static bool read_fault_options(struct invocation *invocation, struct test_run *r
         return true;
     bool is_from_variable = adopt_variable(invocation, "faults", VARIABLE_FAULTS);
     if (!invocation_has(invocation, "faults")) {
-        const cJSON *option;
-        cJSON_ArrayForEach (option, invocation->options)
-            if (one_of(option->string, "seed,spare,fault-log,search,write-rules")) {
-                error_setf(err, "--seed, --spare, --fault-log and --search need --faults");
-                return false;
-            }
-        return true;
+        if (!invocation_find_option(invocation, OPTIONS_THAT_NEED_FAULTS))
+            return true;
+        error_setf(err, "--seed, --spare, --fault-log and --search need --faults");
+        return false;
     }
     adopt_variable(invocation, "seed", VARIABLE_SEED);
     adopt_variable(invocation, "spare", VARIABLE_SPARE);
