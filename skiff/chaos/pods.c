@@ -2,6 +2,7 @@
  * ordered by node and a StatefulSet's by name, so that an index picks a like pod in another run.
  * Jobs' pods come and go, and are left out. */
 #include "skiff/chaos/pods.h"
+#include "common/api/conditions.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
 #include "common/base/strmap.h"
@@ -60,7 +61,7 @@ static cJSON *summarize(const cJSON *pod, const cJSON *namespaces)
     json_set_str(summary, "uid", text_at(pod, "metadata.uid"));
     json_set_str(summary, "node", text_at(pod, "spec.nodeName"));
     json_set_bool(summary, "deleted", is_deleted);
-    json_set_bool(summary, "ready", !is_deleted && node_is_ready(pod)); /* the same condition */
+    json_set_bool(summary, "ready", !is_deleted && condition_is(pod, "Ready", "True"));
     json_set_bool(summary, "movable", *kind && !one_of(kind, "DaemonSet,Node"));
     json_set_bool(summary, "own",
                   namespaces->child ? json_has_str(namespaces, ns) : !one_of(ns, SKIFF_NAMESPACES));

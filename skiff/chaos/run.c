@@ -14,7 +14,7 @@
 #include "skiff/chaos/rules.h"
 #include "skiff/chaos/step.h"
 
-enum { STATUS_FAILED = 1, LONG_RUN_MS = 300000 };
+enum { STATUS_FAILED = 1, LONG_RUN_MS = 300000, HOLD_POLL_MS = 20 };
 
 struct run {
     struct chaos *chaos;
@@ -130,6 +130,17 @@ static void record_fault(struct run *run, const cJSON *rule)
     cJSON_AddItemToArray(run->outcome->faults, fault);
 }
 
+/* A fault that stays in place matters more than an earlier error, so it replaces that. */
+static bool undo_faults(struct chaos *chaos, struct error **err)
+{
+    struct error *failure = NULL;
+    if (undo_log_undo(&chaos->undo, &failure))
+        return true;
+    error_cleanup(err);
+    error_move(err, failure);
+    return false;
+}
+
 /* Returns the number of hosts that it has changed, or -1. */
 static int inject_and_undo(struct run *run, const cJSON *step, struct error **err)
 {
@@ -146,12 +157,7 @@ static int inject_and_undo(struct run *run, const cJSON *step, struct error **er
     int count = injection_start(chaos, step, err);
     if (count > 0)
         chaos_wait(chaos, duration_ms);
-    struct error *failure = NULL;
-    if (undo_log_undo(&chaos->undo, &failure))
-        return count;
-    error_cleanup(err);
-    error_move(err, failure);
-    return -1;
+    return undo_faults(chaos, err) ? count : -1;
 }
 
 static bool try_fault(struct run *run, const cJSON *rule, struct error **err)
@@ -279,13 +285,9 @@ int chaos_hold(struct chaos *chaos, struct error **err)
             break;
     if (!rule)
         chaos_start_command(chaos);
-    while (chaos->command.pid && chaos_wait(chaos, 0))
-        chaos_wait(chaos, 20);
-    struct error *failure = NULL;
-    if (!undo_log_undo(&chaos->undo, &failure)) {
-        error_cleanup(err);
-        error_move(err, failure);
-    }
+    while (chaos->command.pid && chaos_wait(chaos, HOLD_POLL_MS))
+        continue;
+    undo_faults(chaos, err);
     chaos_finish_command(chaos);
     if (*err)
         return STATUS_NOT_TESTED;
