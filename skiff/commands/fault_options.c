@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/number.h"
 #include "common/base/text.h"
+#include "skiff/base/problems.h"
 #include "skiff/search/search.h"
 
 static bool prepare_log(const char *path, char **absolute, struct error **err)
@@ -56,6 +57,12 @@ bool fault_options_read(const struct invocation *invocation, struct fault_option
     return false;
 }
 
+static void add_word(struct buf *line, const char *word)
+{
+    cleanup_free char *quoted = problem_quote(word);
+    buf_printf(line, " %s", quoted);
+}
+
 int fault_options_search(const struct invocation *invocation, const struct fault_options *options,
                          const struct experiment *experiment, struct error **err)
 {
@@ -67,11 +74,11 @@ int fault_options_search(const struct invocation *invocation, const struct fault
             continue;
         buf_printf(&start, " --%s", option->string);
         if (!one_of(option->string, "verbose,skip-webhooks,during"))
-            search_add_word(&start, option->valuestring);
+            add_word(&start, option->valuestring);
     }
     for (const char *const *word = experiment->command->words; *word; word++) {
         buf_adds(&end, end.len ? "" : " --");
-        search_add_word(&end, *word);
+        add_word(&end, *word);
     }
     const struct search_options search = {.first_seed = options->seed,
                                           .budget_ms = options->search_ms,

@@ -8,9 +8,9 @@
 #include "common/base/timefmt.h"
 #include "common/testing/rule_file.h"
 #include "skiff/base/files.h"
+#include "skiff/base/problems.h"
 #include "skiff/search/reduction.h"
 
-#define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./:,=@+"
 enum {
     RANDOM_SEEDS = 1000000,
     PROGRESS_MS = 5000,
@@ -35,18 +35,6 @@ struct search {
 int64_t search_random_seed(void)
 {
     return time_now_micros() % RANDOM_SEEDS;
-}
-
-void search_add_word(struct buf *line, const char *word)
-{
-    bool is_plain = *word && !word[strspn(word, PLAIN_CHARACTERS)];
-    buf_adds(line, is_plain ? " " : " '");
-    for (; *word; word++)
-        if (*word == '\'')
-            buf_adds(line, "'\\''");
-        else
-            buf_addc(line, *word);
-    buf_adds(line, is_plain ? "" : "'");
 }
 
 static const char *plural(int64_t count)
@@ -161,9 +149,8 @@ static void report_rules(const struct search *search, struct error **err)
                    search->best.failures, plural(search->best.failures), search->best.runs);
     else
         trials_say("%s has the fewest faults so far. To run it:", path);
-    cleanup_buf struct buf option = {0};
-    search_add_word(&option, path);
-    fprintf(stderr, "  %s --faults%s%s\n", search->options->command_start, option.data,
+    cleanup_free char *quoted = problem_quote(path);
+    fprintf(stderr, "  %s --faults %s%s\n", search->options->command_start, quoted,
             search->options->command_end);
 }
 

@@ -14,5 +14,3 @@ int search_run(const struct experiment *experiment, const struct search_options 
                struct error **err);
 /* A seed for a user who has given none. */
 int64_t search_random_seed(void);
-/* Appends a space and the word, quoted for a shell if necessary. */
-void search_add_word(struct buf *line, const char *word);
