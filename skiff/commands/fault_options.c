@@ -70,7 +70,7 @@ int fault_options_search(const struct invocation *invocation, const struct fault
     buf_printf(&start, "skiff %s", invocation->argv[0]);
     const cJSON *option;
     cJSON_ArrayForEach (option, invocation->options) {
-        if (one_of(option->string, "faults,fault,duration,seed,search,write-rules"))
+        if (one_of(option->string, "faults,fault,for,duration,seed,search,write-rules"))
             continue;
         buf_printf(&start, " --%s", option->string);
         if (!one_of(option->string, "verbose,skip-webhooks,during"))

@@ -41,8 +41,9 @@ check_output "  and which are in the log" '^[0-9-]{10}T[^ ]* power-off 2000ms: p
 check_output "the API is down without the store's majority" 'API down [3-9]|API down [0-9]{2}' \
     chaos --fault pause:etcd-lite@cp-1,cp-2 --for 6s
 check_output "the store's leader can be named" 'kill etcd-lite on cp-[123] \(store-leader\)' chaos --fault kill:store-leader
+uncordoned='case $(kubectl get node worker-1) in *SchedulingDisabled*) exit 9 ;; esac'
 check_fails "--during sees a fault that is over afterwards" 'the command has exited with 9' \
-    chaos --fault drain:worker-1 --for 3s --during -- sh -c 'case $(kubectl get node worker-1) in *SchedulingDisabled*) exit 9 ;; esac'
+    chaos --fault drain:worker-1 --for 3s --during -- sh -c "$uncordoned"
 
 effects() {
     k get nodes -o 'jsonpath={range .items[?(@.spec.unschedulable)]}cordoned:{.metadata.name} {end}'
@@ -91,4 +92,7 @@ END
 check_fails "a search shrinks a loss of data to one fault" 'It fails when a pod of shop/shop is killed\.$' \
     chaos --faults "$work/rules.yaml" --search 1s --write-rules "$work/found.yaml" --setup "$reset" -- sh -c "$(for_each_pod cat)"
 check_output "  which is in the file" '^- \{fault: kill, target: shop/shop, replica: 1\}$' cat "$work/found.yaml"
+check_fails "the command that a search prints leaves out --fault and its --for" '^  skiff chaos .* --faults [^ ]*/named.yaml -- ' \
+    chaos --fault drain:worker-1 --for 3s --search 1s --write-rules "$work/named.yaml" --during -- sh -c "$uncordoned"
+check_lacks "  which that command would refuse" ' --for ' echo "$LAST_OUTPUT"
 finish
