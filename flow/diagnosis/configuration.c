@@ -2,6 +2,7 @@
  * Variables and subPath mounts are read once, when the container starts. The time of a change
  * comes from managedFields. The history, if there is one, rules out changes that did not touch
  * the data. */
+#include "common/base/timefmt.h"
 #include "flow/diagnosis/leads.h"
 
 enum { CANDIDATES_SHOWN = 3 };
@@ -167,11 +168,13 @@ static bool check_source(const struct container *container, const char *kind, co
     add_changes(inquiry, finding, &pod, 1);
     assume(finding, "program-uses-the-change");
     const cJSON *workload = top_owner(inquiry, pod);
-    if (field_is(workload, "kind", "Deployment,StatefulSet,DaemonSet"))
-        advise(finding, SAY("stale-config/restart", ARG(namespace, namespace_of(pod)),
-                            ARG(kind, kind_of(workload)), ARG(workload, name_of(workload))));
-    else
-        advise(finding, SAY("stale-config/recreate"));
+    bool can_restart = field_is(workload, "kind", "Deployment,StatefulSet,DaemonSet");
+    char now[TIME_TEXT_MAX];
+    advise(finding, SAY("stale-config/restart", ARG(canRestart, can_restart)));
+    if (can_restart)
+        fix_set(finding, workload, json_path(workload, "spec.template.metadata"),
+                "annotations[kubectl.kubernetes.io/restartedAt]",
+                cJSON_CreateString(time_format(inquiry->now, now)));
     return true;
 }
 

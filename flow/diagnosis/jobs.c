@@ -6,13 +6,12 @@
 
 enum { SIDECAR_SECONDS = 10, RETRY_SECONDS = 10, ENDLESS_SECONDS = 20, USUAL_RETRIES = 2 };
 
-static bool check_suspended(struct inquiry *inquiry, const cJSON *object, const char *type)
+static bool check_suspended(struct inquiry *inquiry, const cJSON *object)
 {
     if (!json_bool(object, "spec.suspend", false))
         return false;
-    cJSON *finding = report(inquiry, object, AS_CONFIGURED, "controller-manager",
-                            SAY("suspended", ARG(namespace, namespace_of(object)), ARG(type, type),
-                                ARG(name, name_of(object))));
+    cJSON *finding = report(inquiry, object, AS_CONFIGURED, "controller-manager", SAY("suspended"));
+    fix_set(finding, object, object, "spec.suspend", cJSON_CreateFalse());
     confirm_field(finding, object, "spec.suspend");
     return true;
 }
@@ -147,7 +146,7 @@ void examine_job(struct inquiry *inquiry, const cJSON *job)
         check_completed(inquiry, job);
         return;
     }
-    if (check_suspended(inquiry, job, "job"))
+    if (check_suspended(inquiry, job))
         return;
     size_t before = inquiry->reported;
     const cJSON *pods = inquiry_pods(inquiry, namespace_of(job), json_path(job, "spec.selector"));
@@ -220,7 +219,7 @@ static void check_overrun(struct inquiry *inquiry, const cJSON *cron_job, const 
 
 void examine_cron_job(struct inquiry *inquiry, const cJSON *cron_job)
 {
-    if (check_suspended(inquiry, cron_job, "cronjob"))
+    if (check_suspended(inquiry, cron_job))
         return;
     const cJSON *job, *latest = NULL;
     cJSON_ArrayForEach (job, inquiry_list(inquiry, "jobs.batch", namespace_of(cron_job), NULL)) {

@@ -12,8 +12,7 @@ static void explain_budget(cJSON *finding, const cJSON *budget)
     confirm_field(finding, budget, "status.disruptionsAllowed");
     fix_name(finding, budget,
              json_path(budget, "spec.minAvailable") ? "spec.minAvailable" : "spec.maxUnavailable");
-    advise(finding, SAY("disruption-budget/relax", ARG(namespace, namespace_of(budget)),
-                        ARG(budget, name_of(budget))));
+    advise(finding, SAY("disruption-budget/relax"));
 }
 
 /* `kubectl drain` leaves these alone. */

@@ -145,6 +145,7 @@ static bool check_bundled_controller(struct inquiry *inquiry, const cJSON *ingre
         confirm_field(finding, deployment, "status.readyReplicas");
     if (json_int(deployment, "spec.replicas", 1) == 0) {
         advise(finding, SAY("ingress-controller/scale"));
+        fix_set(finding, deployment, deployment, "spec.replicas", json_create_number(1));
     } else if (missing) {
         advise(finding, SAY("ingress-controller/missing"));
     } else {

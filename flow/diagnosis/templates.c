@@ -29,8 +29,7 @@ void fix_template(struct inquiry *inquiry, cJSON *finding, const cJSON *pod, con
     cleanup_json cJSON *steps = finding ? field_steps(own, parent) : NULL;
     const cJSON *theirs = steps ? template_of(workload) : NULL;
     cJSON_ArrayForEach (step, steps) {
-        own = cJSON_IsString(step) ? json_get(own, step->valuestring)
-                                   : cJSON_GetArrayItem(own, step->valueint);
+        own = field_child(own, step);
         theirs =
             cJSON_IsString(step) ? json_get(theirs, step->valuestring) : matching_item(theirs, own);
     }

@@ -139,11 +139,9 @@ static void check_paused(struct inquiry *inquiry, const cJSON *deployment)
         add_note(inquiry, SAY("paused/note", ARG(deployment, name_of(deployment))));
         return;
     }
-    cJSON *finding = report(inquiry, deployment, STUCK, "controller-manager",
-                            SAY("paused", ARG(namespace, namespace_of(deployment)),
-                                ARG(deployment, name_of(deployment))));
+    cJSON *finding = report(inquiry, deployment, STUCK, "controller-manager", SAY("paused"));
     confirm_field(finding, deployment, "spec.paused");
-    fix_name(finding, deployment, "spec.paused");
+    fix_set(finding, deployment, deployment, "spec.paused", cJSON_CreateFalse());
 }
 
 void examine_deployment(struct inquiry *inquiry, const cJSON *deployment)
@@ -187,10 +185,10 @@ static void check_broken_old_pod(struct inquiry *inquiry, const cJSON *set, cons
             json_int(set, "spec.updateStrategy.rollingUpdate.partition", 0))
             continue;
         cJSON *symptom = strmap_get(&inquiry->causes, json_str(pod, "metadata.uid"));
-        cJSON *finding = report(
-            inquiry, set, symptom ? STUCK : WORKING, "controller-manager",
-            SAY("old-pod-blocks-rollout", ARG(pod, name_of(pod)), ARG(namespace, namespace_of(pod)),
-                ARG(onDelete, field_is(set, "spec.updateStrategy.type", "OnDelete"))));
+        cJSON *finding =
+            report(inquiry, set, symptom ? STUCK : WORKING, "controller-manager",
+                   SAY("old-pod-blocks-rollout", ARG(pod, name_of(pod)),
+                       ARG(onDelete, field_is(set, "spec.updateStrategy.type", "OnDelete"))));
         cite_part(finding, set, json_path(set, "status.updateRevision"));
         mark_consequence(symptom, finding);
         return;

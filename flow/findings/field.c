@@ -20,6 +20,12 @@ cJSON *field_steps(const cJSON *object, const cJSON *part)
     return NULL;
 }
 
+const cJSON *field_child(const cJSON *node, const cJSON *step)
+{
+    return cJSON_IsString(step) ? json_get(node, step->valuestring)
+                                : cJSON_GetArrayItem(node, step->valueint);
+}
+
 char *field_path(const cJSON *steps)
 {
     struct buf path = {0};
@@ -62,5 +68,7 @@ cJSON *reference_by_name(const char *kind, const char *namespace, const char *na
 
 cJSON *reference_to(const cJSON *object)
 {
-    return reference_by_name(kind_of(object), namespace_of(object), name_of(object));
+    cJSON *reference = reference_by_name(kind_of(object), namespace_of(object), name_of(object));
+    json_set_str(reference, "apiVersion", json_str(object, "apiVersion"));
+    return reference;
 }

@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include "flow/client/patterns.h"
 #include "flow/client/redact.h"
+#include "flow/findings/phrase.h"
 
 /* The API refuses to change these fields of an object that exists. */
 static bool is_immutable(const cJSON *object, const char *path)
@@ -14,7 +15,8 @@ static bool is_immutable(const cJSON *object, const char *path)
         {"Service", "^spec\\.(clusterIP|loadBalancerClass)"},
     };
     for (size_t i = 0; i < ARRAY_LEN(fields); i++)
-        if (field_is(object, "kind", fields[i][0]))
+        if (field_is(object, "apiVersion", "v1,apps/v1,batch/v1") &&
+            field_is(object, "kind", fields[i][0]))
             return pattern_occurs(path, fields[i][1]);
     return json_bool(object, "immutable", false);
 }
@@ -63,13 +65,64 @@ static void add_shell_word(struct buf *command, const char *word)
     buf_adds(command, is_plain ? "" : "'");
 }
 
+static void add_test(cJSON *fix, const char *pointer, const cJSON *value)
+{
+    if (!value)
+        return;
+    cleanup_json cJSON *test = cJSON_CreateObject();
+    json_set_str(test, "op", "test");
+    json_set_str(test, "path", pointer);
+    json_set(test, "value", json_dup(value));
+    phrase_append(json_ensure_array(fix, "preconditions"), QUOTE(test));
+}
+
+/* The patch must fail on another object of that name, and if an index means another item by now. */
+static void add_preconditions(cJSON *fix, const cJSON *object, const cJSON *steps)
+{
+    add_test(fix, "/metadata/uid", json_path(object, "metadata.uid"));
+    cleanup_json cJSON *walked = cJSON_CreateArray();
+    const cJSON *node = object, *step, *generation = json_path(object, "metadata.generation");
+    cJSON_ArrayForEach (step, steps) {
+        cJSON_AddItemToArray(walked, json_dup(step));
+        node = field_child(node, step);
+        if (cJSON_IsString(step))
+            continue;
+        cleanup_free char *item = field_pointer(walked), *name = mem_printf("%s/name", item);
+        if (cJSON_IsString(node))
+            add_test(fix, item, node);
+        else if (json_str(node, "name"))
+            add_test(fix, name, json_get(node, "name"));
+        else if (generation)
+            add_test(fix, "/metadata/generation", generation);
+        else
+            add_test(fix, "/metadata/resourceVersion",
+                     json_path(object, "metadata.resourceVersion"));
+    }
+}
+
+/* As `kubectl get -o name` prints it. Two API groups may have the same kind. */
+static char *full_name(const cJSON *object)
+{
+    const char *version = json_str_or(object, "apiVersion", ""), *slash = strchr(version, '/');
+    char *name = mem_printf("%s%s%.*s/%s", kind_of(object), slash ? "." : "",
+                            slash ? (int)(slash - version) : 0, version, name_of(object));
+    for (char *at = name; *at != '/'; at++)
+        *at = (char)tolower((unsigned char)*at);
+    return name;
+}
+
 static void set_command(cJSON *fix, const cJSON *object)
 {
+    if (json_get(fix, "immutable") || !json_str(object, "metadata.uid")) {
+        json_remove(fix, "command");
+        return;
+    }
+    cleanup_json cJSON *operations = json_dup(json_get(fix, "preconditions"));
+    const cJSON *operation;
+    cJSON_ArrayForEach (operation, json_get(fix, "patch"))
+        cJSON_AddItemToArray(operations, json_dup(operation));
+    cleanup_free char *target = full_name(object), *patch = json_text(operations);
     cleanup_buf struct buf command = {0};
-    cleanup_free char *target = mem_printf("%s/%s", kind_of(object), name_of(object)),
-                      *patch = json_text(json_get(fix, "patch"));
-    for (char *at = target; *at != '/'; at++)
-        *at = (char)tolower((unsigned char)*at);
     buf_adds(&command, "kubectl");
     if (*namespace_of(object)) {
         buf_adds(&command, " -n");
@@ -79,7 +132,7 @@ static void set_command(cJSON *fix, const cJSON *object)
     add_shell_word(&command, target);
     buf_adds(&command, " --type=json -p");
     add_shell_word(&command, patch);
-    json_set_str(fix, "command", json_get(fix, "immutable") ? NULL : command.data);
+    json_set_str(fix, "command", command.data);
 }
 
 static cJSON *split_field(const char *field)
@@ -108,9 +161,11 @@ void fix_set(cJSON *finding, const cJSON *object, const cJSON *parent, const cha
     cleanup_json cJSON *keys = split_field(field);
     cJSON *fix = json_ensure_object(finding, "fix");
     json_set(fix, "object", reference_to(object));
-    if (owned && !has_credential(owned))
+    if (owned && !has_credential(owned)) {
+        add_preconditions(fix, object, steps);
         cJSON_AddItemToArray(json_ensure_array(fix, "patch"),
                              make_operation(steps, parent, keys, owned));
+    }
     for (const cJSON *key = keys->child; key && *key->valuestring; key = key->next)
         json_append_str(steps, key->valuestring);
     cleanup_free char *path = field_path(steps);

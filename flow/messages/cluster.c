@@ -74,7 +74,7 @@ const struct message messages_for_cluster[] = {
     {"disruption-budget/pods", "Healthy pods: {required} required, {healthy} of {expected} now.",
      NULL},
     {"disruption-budget/relax", NULL,
-     "Run more healthy replicas, or relax minAvailable or maxUnavailable: kubectl -n {namespace} edit pdb {budget}"},
+     "Run more healthy replicas, or relax minAvailable or maxUnavailable."},
     {"disruption-budget/no-drain",
      "The PodDisruptionBudget {budget} allows no eviction now, so a drain would wait.", NULL},
     {"disruption-budget/several",

@@ -117,7 +117,7 @@ const struct message messages_for_paths[] = {
      NULL},
     {"no-pods",
      "Service {service} selects the pods of Deployment {deployment}, which {scaledDown?is scaled to 0|has none}.",
-     "{scaledDown?Scale it up: kubectl -n {namespace} scale deployment/{deployment} --replicas=1|To see why: kubectl flow -n {namespace} deployment/{deployment}}"},
+     "{scaledDown?Scale it up.|To see why: kubectl flow -n {namespace} deployment/{deployment}}"},
     {"selector/path",
      "The selector of Service {service} ({selector}) matches no pod in the namespace \"{namespace}\".",
      "Change the selector or the pods' labels: a pod needs every label of the selector."},

@@ -66,6 +66,8 @@ void pods_explain_selector(struct trace *t, const cJSON *service, const cJSON *p
                            ARG(deployment, name_of(deployment)), ARG(scaledDown, scaled_down),
                            ARG(namespace, namespace_of(service))));
         confirm_field(hop, deployment, scaled_down ? "spec.replicas" : "status.replicas");
+        if (scaled_down)
+            fix_set(hop, deployment, deployment, "spec.replicas", json_create_number(1));
         return;
     }
     hop_break(hop, SAY("selector/path", ARG(service, name_of(service)), ARG(selector, selector),

@@ -106,7 +106,7 @@ says job/failing 'exits with code 2.*bad input'
 comes_to "a suspended Job is not stuck" '^As configured: Job held is suspended' k flow job/held --context=stuck
 comes_to "nor is a CronJob" '^As configured: CronJob dormant is suspended' k flow cj/dormant --context=stuck
 says cronjob/nightly 'cannot be run.*/bin/backup.*CronJob nightly > Job nightly-1 > Pod'
-says deployment/paused 'is paused.*rollout resume'
+says deployment/paused 'is paused.*patch deployment.apps/paused .*/metadata/uid.*/spec/paused'
 says shp/books 'ConfigMap catalogue.*Shop books > Deployment books > ReplicaSet'
 says svc/mislabelled 'selector app=healthi matches no pod.*app=healthy'
 says service/misdirected 'port 80 .its targetPort.*listens on port 8080'

@@ -24,7 +24,7 @@ def follow(case):
     document = json.loads(ask(case, case.questions[0], "-ojson"))
     finding = next(iter(document["diagnosis"]["findings"]), {}) if "diagnosis" in document else document
     fix = finding.get("fix", {})
-    commands = re.findall(r"kubectl (?:-n \S+ )?(?:create \w*role|rollout re)[^`]*", finding.get("advice", ""))
+    commands = re.findall(r"kubectl (?:-n \S+ )?create \w*role[^`]*", finding.get("advice", ""))
     if "patch" in fix and fix.get("immutable"):
         recreate(case, fix)
     elif "patch" in fix:

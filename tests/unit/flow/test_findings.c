@@ -1,12 +1,16 @@
 /* Certainty, fixes, wording and the masking of credentials. */
+#include "flow/client/objects.h"
 #include "flow/client/redact.h"
 #include "flow/findings/evidence.h"
 #include "flow/findings/fix.h"
 #include "flow/messages/catalog.h"
 #include "tests/unit/flow/reports.h"
 
-#define OBJECT(kind)                                                                               \
-    "{\"kind\":\"" kind "\",\"metadata\":{\"name\":\"web\"},\"spec\":{\"list\":[1]}}"
+#define OBJECT_OF(version, kind)                                                                   \
+    "{\"apiVersion\":\"" version "\",\"kind\":\"" kind                                             \
+    "\",\"metadata\":{\"name\":\"web\",\"uid\":\"u1\",\"generation\":4,\"finalizers\":[\"a/b\"]}," \
+    "\"spec\":{\"list\":[1],\"named\":[{\"name\":\"x\"}],\"rules\":[{\"a\":1}]}}"
+#define OBJECT(kind) OBJECT_OF("v1", kind)
 
 START_TEST(only_what_was_read_verifies)
 {
@@ -31,7 +35,11 @@ static const char *const fixes[][4] = {
     {OBJECT("Service"), "spec.a", "\"it's\"", "\"it'\\''s\"}]'"},
     {OBJECT("Service"), "spec.a", "\"db://me:secret@db\"", "no command"},
     {OBJECT("Pod"), "spec.dnsPolicy", "\"None\"", "no command"},
-    {OBJECT("Job"), "spec.template.a", "1", "no command"},
+    {OBJECT("Service"), "spec.a", "1", "patch service/web "},
+    {OBJECT_OF("b.example.com/v1", "Job"), "spec.a", "1", "patch job.b.example.com/web "},
+    {OBJECT("Service"), "spec.a", "1",
+     "[{\"op\":\"test\",\"path\":\"/metadata/uid\",\"value\":\"u1\"}"},
+    {OBJECT_OF("batch/v1", "Job"), "spec.template.a", "1", "no command"},
     {OBJECT("StatefulSet"), "spec.serviceName", "\"db\"", "no command"},
 };
 
@@ -41,6 +49,20 @@ START_TEST(a_fix_has_a_command_if_that_can_work)
     fix_set(finding, object, object, fixes[_i][1], fix_value(fixes[_i][2]));
     ASSERT_HAS(json_str_or(finding, "fix.command", "no command"), fixes[_i][3]);
     ck_assert_ptr_nonnull(first_at(finding, "fix.fields"));
+}
+END_TEST
+
+static const char *const items[][2] = {
+    {"metadata.finalizers", "\"test\",\"path\":\"/metadata/finalizers/0\",\"value\":\"a/b\""},
+    {"spec.named", "\"test\",\"path\":\"/spec/named/0/name\",\"value\":\"x\""},
+    {"spec.rules", "\"test\",\"path\":\"/metadata/generation\",\"value\":4"},
+};
+
+START_TEST(a_command_tests_the_item_that_an_index_means)
+{
+    cleanup_json cJSON *object = fix_value(OBJECT("Service")), *finding = cJSON_CreateObject();
+    fix_set(finding, object, first_at(object, items[_i][0]), "", cJSON_CreateNull());
+    ASSERT_HAS(json_str(finding, "fix.command"), items[_i][1]);
 }
 END_TEST
 
@@ -87,6 +109,7 @@ int main(void)
     tcase_set_timeout(all, 120);
     tcase_add_test(all, only_what_was_read_verifies);
     tcase_add_loop_test(all, a_fix_has_a_command_if_that_can_work, 0, ARRAY_LEN(fixes));
+    tcase_add_loop_test(all, a_command_tests_the_item_that_an_index_means, 0, ARRAY_LEN(items));
     tcase_add_test(all, arguments_are_not_templates);
     tcase_add_loop_test(all, credentials_are_masked, 0, ARRAY_LEN(answers));
     suite_add_tcase(suite, all);
