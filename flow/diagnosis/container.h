@@ -80,11 +80,8 @@ bool explain_files(const struct container *container, cJSON *finding, const char
 bool explain_dependency(const struct container *container, cJSON *finding, const char *log);
 bool explain_token(const struct container *container, cJSON *finding, const char *log);
 bool explain_access(const struct container *container, cJSON *finding, const char *log);
-/* privileges.c, variables.c, commands.c, limits.c, shared_files.c */
-bool explain_capability(const struct container *container, cJSON *finding, const char *log);
-bool explain_sysctl(const struct container *container, cJSON *finding, const char *log);
+/* variables.c, commands.c, limits.c, shared_files.c */
 bool explain_variables(const struct container *container, cJSON *finding, const char *log);
-bool explain_rejected_value(const struct container *container, cJSON *finding, const char *log);
 bool explain_arguments(const struct container *container, cJSON *finding, const char *log);
 bool explain_limits(const struct container *container, cJSON *finding, const char *log);
 bool explain_lock(const struct container *container, cJSON *finding, const char *log);

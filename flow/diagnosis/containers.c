@@ -38,7 +38,7 @@ static void promote_if_explained(const struct container *container, cJSON *findi
         !(persists || evidence_confirms(finding) ||
           field_is(
               finding, "reason",
-              "host-name,external-name,missing-program,unexpanded-variable,probe-command,probe-host,volume-locked,credentials,tls")))
+              "host-name,external-name,missing-program,unexpanded-variable,probe-command,probe-host,volume-locked")))
         return;
     json_set_str(finding, "state", "stuck");
     if (!json_get(finding, "followsFrom"))

@@ -47,8 +47,7 @@ static void explain_partner(cJSON *finding, const struct partner *partner)
     json_set(draft, "object", json_dup(json_get(finding, "object")));
     if (!field_is(finding, "state", "stuck") || json_get(finding, "fix") ||
         !partner->is_simultaneous || partner->error.is_tolerated ||
-        !explain_by_log(&partner->container, draft, &partner->error) ||
-        field_is(draft, "reason", "credentials,http-error,tls"))
+        !explain_by_log(&partner->container, draft, &partner->error))
         return;
     add_detail(finding, SAY("lead/in-pod", ARG(pod, name_of(partner->container.pod)),
                             ARG(explanation, json_get(draft, "explanation"))));
@@ -165,7 +164,7 @@ void add_leads(const struct container *container, cJSON *finding, const struct l
         add_error(container, finding, error);
     if (!is_settled && !json_get(finding, "reason"))
         add_observed(container, finding);
-    if (lacks_field || field_is(finding, "reason", "config-syntax"))
+    if (lacks_field)
         add_suppliers(container, finding, error->passage, false);
     if (!is_settled)
         follow_partners(&search, container, error, 1);

@@ -61,13 +61,9 @@ bool explain_limits(const struct container *container, cJSON *finding, const cha
         return explain_space(container, finding, "/dev/shm");
     if (pattern_occurs(log, "no space left|ENOSPC"))
         return explain_space(container, finding, log);
-    if (pattern_occurs(log, "heap out of memory|java heap space")) {
-        explain(finding, SAY("heap-size"));
-    } else if (limit && pattern_occurs(log, "^(.*\\d )?Killed\\b")) {
-        explain(finding, SAY("out-of-memory/process", ARG(limit, limit)));
-        fix_container(container, finding, "resources.limits.memory", NULL);
-    } else {
+    if (!limit || !pattern_occurs(log, "^(.*\\d )?Killed\\b"))
         return false;
-    }
+    explain(finding, SAY("out-of-memory/process", ARG(limit, limit)));
+    fix_container(container, finding, "resources.limits.memory", NULL);
     return true;
 }

@@ -48,14 +48,6 @@ bool explain_unshared(const struct container *container, cJSON *finding, const c
     return false;
 }
 
-static void fix_single_writer(cJSON *finding, const cJSON *workload)
-{
-    if (!field_is(workload, "kind", "Deployment"))
-        return;
-    fix_set(finding, workload, workload, "spec.replicas", json_create_number(1));
-    fix_set(finding, workload, workload, "spec.strategy", fix_value("{\"type\":\"Recreate\"}"));
-}
-
 bool explain_lock(const struct container *container, cJSON *finding, const char *log)
 {
     if (!pattern_occurs(log,
@@ -66,18 +58,12 @@ bool explain_lock(const struct container *container, cJSON *finding, const char 
     cJSON_ArrayForEach (mount, json_get(container->spec, "volumeMounts")) {
         const char *claim =
             json_str(container_volume(container, mount), "persistentVolumeClaim.claimName");
-        cJSON_ArrayForEach (pod, pods) {
-            if (!claim || same_text(name_of(pod), name_of(container->pod)) ||
-                !condition_is(pod, "Ready", "True") || !pod_uses_claim(pod, claim))
-                continue;
-            explain(finding, SAY("volume-locked", ARG(pod, name_of(pod)), ARG(claim, claim)));
-            const cJSON *workload = top_owner(container->inquiry, container->pod);
-            if (workload == top_owner(container->inquiry, pod))
-                fix_single_writer(finding, workload);
-            else
-                advise(finding, SAY("volume-locked/other"));
-            return true;
-        }
+        cJSON_ArrayForEach (pod, pods)
+            if (claim && !same_text(name_of(pod), name_of(container->pod)) &&
+                condition_is(pod, "Ready", "True") && pod_uses_claim(pod, claim)) {
+                explain(finding, SAY("volume-locked", ARG(pod, name_of(pod)), ARG(claim, claim)));
+                return true;
+            }
     }
     return false;
 }

@@ -184,23 +184,3 @@ bool explain_variables(const struct container *container, cJSON *finding, const 
            explain_variable(container, finding, log) ||
            explain_stray_characters(container, finding, log);
 }
-
-bool explain_rejected_value(const struct container *container, cJSON *finding, const char *log)
-{
-    enum { SHORTEST_VALUE = 3 };
-    cleanup_free char *line =
-        pattern_find(log, "^.*\\b(?:invalid|unknown|unsupported|bad|must be|not a)\\b.*");
-    cleanup_json cJSON *variables =
-        line && !field_is(finding, "cause", "dependency") ? container_environment(container) : NULL;
-    const cJSON *variable;
-    cJSON_ArrayForEach (variable, variables) {
-        const char *value = cJSON_IsString(variable) ? variable->valuestring : "";
-        if (!has_word(line, variable->string) &&
-            (strlen(value) < SHORTEST_VALUE || !has_word(line, value)))
-            continue;
-        explain(finding, SAY("variable-value", ARG(variable, variable->string)));
-        fix_variable(container, finding, variable->string, NULL);
-        return true;
-    }
-    return false;
-}

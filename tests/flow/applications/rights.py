@@ -8,7 +8,7 @@ case("rbac-hidden", "a viewer does not learn of denied requests", r"\A(?!.*list 
      job(api_client("/api/v1/secrets", ""), spec="backoffLimit: 0"), ask="--as=system:serviceaccount:NAMESPACE:viewer")
 case("binding-namespace", "the binding names another namespace", "namespace default instead",
      *grant("apiGroups: [''], resources: [pods], verbs: [list]", "name: default, namespace: default"), workload(api_client("/api/v1/namespaces/NAMESPACE/pods")))
-case("net-admin", "it needs a capability", "capabilities.add", workload(init=[container("ip link set lo mtu 1400", name="tune")]))
+case("net-admin", "it needs a capability", "SIOCSIFMTU: Operation not permitted.*ip link set", workload(init=[container("ip link set lo mtu 1400", name="tune")]))
 case("api-group", "the Role has the wrong API group", "deployments.apps.*allows only", *grant("apiGroups: [''], resources: [deployments], verbs: [list]"),
      job(api_client("/apis/apps/v1/namespaces/NAMESPACE/deployments"), spec="backoffLimit: 0"), ask="job/task")
 case("verb-typo", "the Role's verb has a typo", "list pods.*lists", *grant("apiGroups: [''], resources: [pods], verbs: [lists]"), job(api_client(PODS), spec="backoffLimit: 0"), ask="job/task")

@@ -14,7 +14,7 @@ case("service-link", "REDIS_PORT is set by the Service", "enableServiceLinks", *
      workload('case $REDIS_PORT in *[!0-9]*) echo "invalid port: $REDIS_PORT"; exit 1;; esac; ' + IDLE))
 case("dollar-args", "$PORT is not expanded without a shell", r"\$\(NAME\)", workload("", "command: [httpd, -f, -p, $PORT], " + env(PORT="8080")))
 case("variable-typo", "the variable has another name", "DATABASE_URL.*DATABASE_URI", workload(': "${DATABASE_URL:?}"; sleep 9999', env(DATABASE_URI="x")))
-case("secret-newline", "the password ends with a newline", "newline", thing("v1", "Secret", "db", "data: {PASSWORD: b3Blbgo=}"),
+case("secret-newline", "the password ends with a newline", "authentication failed.*of the Secret db", thing("v1", "Secret", "db", "data: {PASSWORD: b3Blbgo=}"),
      workload('[ "$PASSWORD" = open ] || { echo password authentication failed; exit 1; }', "envFrom: [{secretRef: {name: db}}]"))
 case("stale-sub-path", "a subPath mount is never updated", "subPath", settings({"a": "b"}), workload(SERVE, mount("/opt/a", "subPath: a"), volume()),
      then=[ROLLED_OUT, """patch configmap settings -p '{"data":{"a":"c"}}'"""])
