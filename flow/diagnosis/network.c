@@ -195,9 +195,7 @@ static void check_load_balancer(struct inquiry *inquiry, const cJSON *service)
     confirm_event(finding, warning);
     cite_part(finding, service, json_get(service, "status"));
     add_detail(finding, QUOTE(json_str_or(warning, "message", "")));
-    if (warning)
-        advise(finding, SAY("see-message"));
-    else
+    if (!warning)
         advise(finding,
                SAY("load-balancer/none", ARG(isSkiff, cluster_is_skiff(&inquiry->reader))));
 }

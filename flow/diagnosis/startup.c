@@ -153,14 +153,15 @@ void report_start_error(const struct container *container, const char *message)
     bool needs_user = strstr(message, "runAsNonRoot") != NULL;
     bool is_command = pattern_occurs(
         message, "exec: |executable file|no command specified|exec format|open executable");
-    cJSON *finding =
-        report(container->inquiry, container->pod, STUCK, "kubelet",
-               SAY(is_command ? "bad-command" : "container-config", ARG(role, container->title),
-                   ARG(container, container->name), ARG(needsUser, needs_user)));
+    cJSON *finding = report(container->inquiry, container->pod, STUCK, "kubelet",
+                            SAY(is_command ? "bad-command" : "container-config",
+                                ARG(role, container->title), ARG(container, container->name)));
     confirm_part(finding, container->pod, json_get(container->status, "state"));
     if (is_command || needs_user)
         fix_container(container, finding, is_command ? "command" : "securityContext.runAsUser",
                       NULL);
+    if (needs_user)
+        advise(finding, SAY("container-config/user"));
     add_detail(finding, QUOTE(error));
     /* Not every runtime names the program, or a mount's whole path, in its error. */
     cleanup_free char *mount = pattern_find(error, "^mount .* to `/?([^`]+)");

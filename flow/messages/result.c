@@ -24,13 +24,29 @@ static void word_member(cJSON *object, const char *name)
     }
 }
 
+/* Advice is a possibility, unless its premise is nothing but the evidence that has verified the
+ * finding. Most advice also assumes what the user intends, or why something is missing. */
+static bool is_remedy(const cJSON *object, const cJSON *phrase)
+{
+    static const char remedies[] =
+        "backend-protocol,file-mode/script,ingress-class/choose,ingress-class/set,loopback,"
+        "memory-unit,missing-node,paused,probe-port,probe-port/name,pull-policy,rollout-blocked,"
+        "service-port,suspended/parallelism,target-port/loopback,target-port/name,"
+        "target-port/protocol";
+    return field_is(object, "certainty", "verified") && field_is(phrase, "code", remedies);
+}
+
 static void word_advice(cJSON *object)
 {
     cleanup_buf struct buf text = {0};
     const cJSON *phrases = json_get(object, "advice");
-    for (int i = cJSON_GetArraySize(phrases) - 1; i >= 0; i--)
-        if (catalog_add_advice(&text, cJSON_GetArrayItem(phrases, i)))
-            break;
+    for (int i = cJSON_GetArraySize(phrases) - 1; i >= 0; i--) {
+        const cJSON *phrase = cJSON_GetArrayItem(phrases, i);
+        if (!catalog_add_advice(&text, phrase))
+            continue;
+        json_set_str(object, "adviceCertainty", is_remedy(object, phrase) ? "checked" : "possible");
+        break;
+    }
     json_set_str(object, "advice", text.data);
 }
 

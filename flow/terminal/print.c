@@ -51,8 +51,10 @@ void print_evidence(struct buf *out, const cJSON *finding)
 
 void print_advice(struct buf *out, const char *indent, const cJSON *finding)
 {
-    static const char *const lines[][2] = {
-        {"advice", "What to do: "}, {"fix.text", "Field: "}, {"fix.command", "Command: "}};
+    const char *label =
+        field_is(finding, "adviceCertainty", "checked") ? "What to do: " : "Possible fix: ";
+    const char *const lines[][2] = {
+        {"advice", label}, {"fix.text", "Field: "}, {"fix.command", "Command: "}};
     for (size_t i = 0; i < ARRAY_LEN(lines); i++)
         if (json_str(finding, lines[i][0])) {
             buf_adds(out, indent);

@@ -106,7 +106,7 @@ route.path.test/gone                500  no-service
 route.path.test/other               404  no-rule
 orphan.path.test/                   404  route-not-accepted
 CASES
-check_output "the cause comes first, with what to do" '^What to do: Change the selector' flow http://broken.path.test/typo
+check_output "the cause comes first, with what to do" '^Possible fix: Change the selector' flow http://broken.path.test/typo
 check_output "the pods' labels are shown beside the selector" 'has the labels: app=a$' flow http://broken.path.test/typo
 
 agrees "a Service's full name" 'ok a' a from_client "http://a.$NS.svc.cluster.local/"

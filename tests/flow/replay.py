@@ -19,6 +19,7 @@ def describe_data(answer):
         grounds = sorted({item["type"] for item in evidence if item["role"] == "cause"})
         lines += f"= {finding['state']} {finding['cause']} {finding.get('reason', '-')}: {finding['certainty']} from {', '.join(grounds) or 'context'}\n"
         is_sound &= finding["state"] == "working" or bool(evidence)
+        is_sound &= finding["certainty"] == "verified" or finding.get("adviceCertainty") != "checked"
         is_sound &= finding["certainty"] != "verified" or (bool(grounds) and "log" not in grounds)
     return lines, is_sound
 
