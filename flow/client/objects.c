@@ -17,6 +17,17 @@ const char *kind_of(const cJSON *object)
     return json_str_or(object, "kind", "");
 }
 
+bool group_is_custom(const char *group)
+{
+    return strchr(group, '.') && (!strstr(group, ".k8s.io") || text_after(group, "gateway.") ||
+                                  text_after(group, "snapshot."));
+}
+
+bool is_custom_object(const cJSON *object)
+{
+    return group_is_custom(json_str_or(object, "apiVersion", ""));
+}
+
 bool is_owned_by(const cJSON *object, const cJSON *owner)
 {
     const cJSON *reference;

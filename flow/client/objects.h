@@ -9,6 +9,9 @@
 const char *name_of(const cJSON *object);
 const char *namespace_of(const cJSON *object);
 const char *kind_of(const cJSON *object);
+/* Is it an operator's API group? The Gateway API counts as one. */
+bool group_is_custom(const char *group);
+bool is_custom_object(const cJSON *object); /* or a reference with an apiVersion */
 bool is_owned_by(const cJSON *object, const cJSON *owner);
 bool is_being_deleted(const cJSON *object);
 bool pod_has_ended(const cJSON *pod);

@@ -215,7 +215,7 @@ bool recording_answer(struct recording *recording, const char *request, struct b
     answer = answer ? answer : derived;
     if (!answer) {
         recording->misses++;
-        error_set(err, 403, "Forbidden", "the file does not have %s", request);
+        error_set(err, 403, NOT_RECORDED, "the file does not have %s", request);
         return false;
     }
     if (json_get(answer, "error")) {

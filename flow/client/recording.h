@@ -4,6 +4,8 @@
 #include "common/base/strmap.h"
 #include "common/json/json.h"
 
+#define NOT_RECORDED "NotRecorded" /* the reason of the error for what it lacks */
+
 struct recording {
     cJSON *header;         /* time, namespace and question */
     struct strmap answers; /* by request */

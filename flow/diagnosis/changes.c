@@ -6,6 +6,7 @@
 #include "common/base/timefmt.h"
 #include "flow/client/redact.h"
 #include "flow/diagnosis/examine.h"
+#include "flow/diagnosis/references.h"
 
 enum { SHOWN = 8, VALUE_SHOWN = 120, VALUE_CONTEXT = 40, DAY_SECONDS = 86400, OBJECTS_MAX = 20 };
 
@@ -185,26 +186,15 @@ static void survey_object(struct survey *survey, const cJSON *object)
     }
 }
 
-static void survey_sources(struct survey *survey, const char *namespace, const cJSON *node)
-{
-    const cJSON *child;
-    cJSON_ArrayForEach (child, node) {
-        const char *name = json_str_or(child, "name", json_str(child, "secretName")),
-                   *key = name && child->string ? child->string : "";
-        if (!text_after(key, "configMap") && !text_after(key, "secret"))
-            survey_sources(survey, namespace, child);
-        else if (name && !same_text(name, "kube-root-ca.crt"))
-            survey_object(survey,
-                          inquiry_get(survey->inquiry, *key == 'c' ? "configmaps" : "secrets",
-                                      namespace, name, NULL));
-    }
-}
-
 static void survey_pod(struct survey *survey, const cJSON *pod)
 {
     const cJSON *object;
     compare_revisions(survey, top_owner(survey->inquiry, pod));
-    survey_sources(survey, namespace_of(pod), json_get(pod, "spec"));
+    cleanup_references struct references sources =
+        sources_in(survey->inquiry, pod, json_get(pod, "spec"));
+    for (size_t i = 0; i < sources.count; i++)
+        if (!same_text(sources.items[i].name, "kube-root-ca.crt"))
+            survey_object(survey, reference_get(survey->inquiry, &sources.items[i], NULL));
     cJSON_ArrayForEach (object, inquiry_list(survey->inquiry, "services", namespace_of(pod), NULL))
         if (json_path(object, "spec.selector") &&
             is_selected(pod, json_path(object, "spec.selector")))

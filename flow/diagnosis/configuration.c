@@ -23,66 +23,86 @@ void add_candidates(struct inquiry *inquiry, cJSON *finding, const cJSON *user, 
         add_detail(finding, SAY("candidate/elsewhere", ARG(namespace, namespace_of(far))));
 }
 
-/* Returns what stands between the prefix and the end, without case; the caller frees it. */
-static char *between(const char *text, const char *prefix, const char *end)
+static void report_missing_source(struct inquiry *inquiry, const cJSON *pod,
+                                  const struct reference *source, bool is_absent)
 {
-    const char *start = strcasestr(text, prefix);
-    const char *stop = start ? strstr(start += strlen(prefix), end) : NULL;
-    return stop ? mem_strndup(start, (size_t)(stop - start)) : NULL;
-}
-
-void report_missing_source(struct inquiry *inquiry, const cJSON *pod, const char *kind,
-                           const char *name)
-{
-    bool missing;
-    if (inquiry_get(inquiry, kind, namespace_of(pod), name, &missing)) {
-        report(inquiry, pod, WORKING, "kubelet",
-               SAY("pending/source", ARG(kind, kind), ARG(name, name)));
-        return;
-    }
-    cJSON *finding = report(
-        inquiry, pod, STUCK, "kubelet",
-        SAY("missing-source", ARG(kind, kind), ARG(name, name), ARG(namespace, namespace_of(pod))));
+    const char *kind = source->kind->name;
+    cJSON *finding = report(inquiry, pod, STUCK, "kubelet",
+                            SAY("missing-source", ARG(kind, kind), ARG(name, source->name),
+                                ARG(namespace, namespace_of(pod))));
     set_cause(finding, same_text(kind, "Secret") ? "missing-secret" : "missing-config-map");
-    set_subject(finding, kind, name);
-    if (missing)
-        confirm_absent(finding, kind, namespace_of(pod), name);
-    add_candidates(inquiry, finding, pod, kind, name);
-    fix_reference(inquiry, finding, pod, name);
+    set_subject(finding, kind, source->name);
+    if (is_absent)
+        confirm_absent(finding, kind, namespace_of(pod), source->name);
+    add_candidates(inquiry, finding, pod, kind, source->name);
+    fix_template(inquiry, finding, pod, source->field, "", NULL);
     add_changes(inquiry, finding, &pod, 1);
 }
 
-bool check_missing_reference(struct inquiry *inquiry, const cJSON *pod, const char *message)
+/* A Secret's keys are known only from its managedFields, so it is the kubelet that confirms them.
+ */
+static void check_key(struct inquiry *inquiry, const cJSON *pod, const struct reference *source,
+                      const cJSON *field, const char *message)
 {
-    static const char *const kinds[][2] = {{"configmap \"", "ConfigMap"},
-                                           {"configmaps \"", "ConfigMap"},
-                                           {"secret \"", "Secret"},
-                                           {"secrets \"", "Secret"}};
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        cleanup_free char *name = between(message, kinds[i][0], "\" not found");
-        if (!name || strchr(name, '"'))
-            continue;
-        report_missing_source(inquiry, pod, kinds[i][1], name);
-        return true;
-    }
-    if (!strstr(message, "couldn't find key") && !strstr(message, "references non-existent"))
-        return false;
-    cleanup_json cJSON *said = cJSON_CreateString(message);
-    cleanup_free char *key = pattern_find(message, "key:? ([\\w.-]+)");
-    cJSON *finding = report(inquiry, pod, STUCK, "kubelet", SAY("missing-key"));
-    confirm_observed(finding, "kubelet", said);
-    fix_reference(inquiry, finding, pod, key);
-    add_detail(finding, QUOTE(message));
-    cleanup_free char *map = pattern_find(message, "in (?:ConfigMap|Secret) [\\w-]+/([\\w.-]+)");
-    cleanup_buf struct buf keys = {0};
-    cleanup_json cJSON *present =
-        container_source_keys(&(struct container){.inquiry = inquiry, .pod = pod},
-                              strstr(message, "in Secret") ? "secrets" : "configmaps", map);
-    add_keys(&keys, present);
-    if (keys.len)
-        add_detail(finding, SAY("missing-key/keys", ARG(keys, keys.data)));
+    const char *key = cJSON_GetStringValue(field), *kind = source->kind->name;
+    cleanup_json cJSON *keys =
+        key ? container_source_keys(&(struct container){.inquiry = inquiry, .pod = pod}, kind,
+                                    source->name)
+            : NULL;
+    bool is_said = key && has_word(message, key) &&
+                   pattern_occurs(message, "couldn't find key|references non-existent");
+    if (!key || (keys ? json_get(keys, key) != NULL : !is_said) ||
+        !is_first_time(inquiry, "key %s %s %s", json_str_or(pod, "metadata.uid", ""), source->name,
+                       key))
+        return;
+    cleanup_buf struct buf names = {0};
+    add_keys(&names, keys);
+    cJSON *finding = report(inquiry, pod, STUCK, "kubelet",
+                            SAY("missing-key", ARG(kind, kind), ARG(name, source->name),
+                                ARG(key, key), ARG(keys, names.data)));
+    confirm_part(finding, pod, field);
+    if (!is_said && same_text(kind, "Secret"))
+        assume(finding, "managed-fields-list-all-keys");
+    fix_template(inquiry, finding, pod, field, "", NULL);
     add_changes(inquiry, finding, &pod, 1);
-    return true;
+}
+
+bool check_sources(struct inquiry *inquiry, const cJSON *pod, const cJSON *part,
+                   const char *message)
+{
+    size_t before = inquiry->reported;
+    cleanup_references struct references all = sources_in(inquiry, pod, part);
+    for (const struct reference *source = all.items; source < all.items + all.count; source++) {
+        if (json_bool(source->parent, "optional", false))
+            continue;
+        cleanup_free char *not_found =
+            mem_printf("%ss? \"\\Q%s\\E\" not found", source->kind->name, source->name);
+        bool missing, is_said = pattern_occurs(message, not_found);
+        const cJSON *item, *object = reference_get(inquiry, source, &missing);
+        if (!missing && !is_said) {
+            check_key(inquiry, pod, source, json_get(source->parent, "key"), message);
+            cJSON_ArrayForEach (item, json_get(source->parent, "items"))
+                check_key(inquiry, pod, source, json_get(item, "key"), message);
+        } else if (!is_first_time(inquiry, "source %s %s", json_str_or(pod, "metadata.uid", ""),
+                                  not_found)) {
+            inquiry->reported++;
+        } else if (object) {
+            report(inquiry, pod, WORKING, "kubelet",
+                   SAY("pending/source", ARG(kind, source->kind->name), ARG(name, source->name)));
+        } else {
+            report_missing_source(inquiry, pod, source, missing);
+        }
+    }
+    return inquiry->reported != before;
+}
+
+cJSON *check_later_needs(struct inquiry *inquiry, const cJSON *object, cJSON *finding)
+{
+    /* An init container that is at work may create what the others need. */
+    if (field_is(finding, "state", "stuck") &&
+        (field_is(object, "status.phase", "Pending") || json_get(finding, "refusal")))
+        check_sources(inquiry, object, json_get(template_of(object), "spec"), "");
+    return NULL;
 }
 
 /* When the history last saw the data change: 0 for never, and -1 if it does not know. A key that
@@ -180,31 +200,18 @@ static bool check_source(const struct container *container, const char *kind, co
 
 bool check_stale_configuration(const struct container *container)
 {
-    static const struct {
-        const char *kind, *all, *one, *volume;
-    } sources[] = {
-        {"ConfigMap", "configMapRef.name", "valueFrom.configMapKeyRef", "configMap.name"},
-        {"Secret", "secretRef.name", "valueFrom.secretKeyRef", "secret.secretName"}};
-
+    static const char *const lists[] = {"envFrom", "env", "volumeMounts"};
     const cJSON *item;
-    for (size_t i = 0;
-         i < ARRAY_LEN(sources) && field_is(container->pod, "spec.restartPolicy", "Always"); i++) {
-        cJSON_ArrayForEach (item, json_get(container->spec, "envFrom"))
-            if (check_source(container, sources[i].kind, json_str(item, sources[i].all), NULL,
-                             VARIABLES))
-                return true;
-        cJSON_ArrayForEach (item, json_get(container->spec, "env")) {
-            const cJSON *reference = json_path(item, sources[i].one);
-            if (check_source(container, sources[i].kind, json_str(reference, "name"),
-                             json_str(reference, "key"), VARIABLES))
+    if (!field_is(container->pod, "spec.restartPolicy", "Always"))
+        return false;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        cJSON_ArrayForEach (item, json_get(container->spec, lists[i])) {
+            struct reference source = container_source_of(container, item);
+            const char *part = json_str(item, "subPath");
+            enum use how = part ? SUB_PATH : json_get(item, "mountPath") ? VOLUME : VARIABLES;
+            if (source.kind && check_source(container, source.kind->name, source.name,
+                                            part ? part : json_str(source.parent, "key"), how))
                 return true;
         }
-        cJSON_ArrayForEach (item, json_get(container->spec, "volumeMounts"))
-            if (check_source(container, sources[i].kind,
-                             json_str(container_volume(container, item), sources[i].volume),
-                             json_str(item, "subPath"),
-                             json_str(item, "subPath") ? SUB_PATH : VOLUME))
-                return true;
-    }
     return false;
 }

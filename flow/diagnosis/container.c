@@ -51,7 +51,7 @@ const struct log *container_log(const struct container *container, bool previous
     struct api_call call = {.path = path.data, .timeout_ms = LOG_TIMEOUT_MS};
     if (!api_read(inquiry->api, &call, &text, &err)) {
         if (err->code == 403)
-            strmap_add(&inquiry->unreadable, "logs");
+            strmap_at(&inquiry->unreadable, "logs")->number |= !error_is(err, NOT_RECORDED);
         if (path_is_unanswered(err) && strmap_add(&inquiry->done, silence))
             add_doubt(inquiry, SAY("node/no-logs", ARG(node, node)));
         return NULL;
@@ -134,25 +134,28 @@ struct origin variable_origin(const struct container *container, const char *var
     struct origin origin = {0};
     const cJSON *entry;
     cJSON_ArrayForEach (entry, json_get(container->spec, "envFrom")) {
-        const char *secret = json_str(entry, "secretRef.name");
-        struct origin from = {entry, secret ? "Secret" : "ConfigMap",
-                              json_str_or(entry, "configMapRef.name", secret),
-                              text_after(variable, json_str_or(entry, "prefix", ""))};
-        cleanup_json cJSON *keys = container_source_keys(container, from.kind, from.name);
-        if (from.key && json_get(keys, from.key))
-            origin = from;
+        struct reference source = container_source_of(container, entry);
+        const char *key = text_after(variable, json_str_or(entry, "prefix", ""));
+        cleanup_json cJSON *keys =
+            source.kind ? container_source_keys(container, source.kind->name, source.name) : NULL;
+        if (key && json_get(keys, key))
+            origin = (struct origin){entry, source.kind->name, source.name, key};
     }
-    cJSON_ArrayForEach (entry, json_get(container->spec, "env")) {
-        const cJSON *secret = json_path(entry, "valueFrom.secretKeyRef"),
-                    *reference = secret ? secret : json_path(entry, "valueFrom.configMapKeyRef");
-        if (same_text(json_str_or(entry, "name", ""), variable))
-            origin = (struct origin){entry,
-                                     secret      ? "Secret"
-                                     : reference ? "ConfigMap"
-                                                 : NULL,
-                                     json_str(reference, "name"), json_str(reference, "key")};
-    }
+    cJSON_ArrayForEach (entry, json_get(container->spec, "env"))
+        if (same_text(json_str_or(entry, "name", ""), variable)) {
+            struct reference source = container_source_of(container, entry);
+            origin = (struct origin){entry, source.kind ? source.kind->name : NULL, source.name,
+                                     json_str(source.parent, "key")};
+        }
     return origin;
+}
+
+struct reference container_source_of(const struct container *container, const cJSON *item)
+{
+    const cJSON *node = json_get(item, "mountPath") ? container_volume(container, item) : item;
+    cleanup_references struct references all =
+        sources_in(container->inquiry, container->pod, json_get(node, "projected") ? NULL : node);
+    return all.count ? *all.items : (struct reference){0};
 }
 
 char *container_command(const struct container *container)

@@ -4,6 +4,7 @@
 #include "flow/diagnosis/examine.h"
 #include "flow/client/patterns.h"
 #include "flow/diagnosis/log.h"
+#include "flow/diagnosis/references.h"
 
 struct container {
     struct inquiry *inquiry;
@@ -31,6 +32,9 @@ struct origin {
     const char *kind, *name, *key; /* of its ConfigMap or Secret; NULL for a plain value */
 };
 struct origin variable_origin(const struct container *container, const char *variable);
+/* The ConfigMap or Secret of an item of env, envFrom or volumeMounts; without a kind if it has
+ * none. */
+struct reference container_source_of(const struct container *container, const cJSON *item);
 /* The command and its arguments, joined by spaces. */
 char *container_command(const struct container *container);
 /* The volumeMount that holds this path, or NULL. */

@@ -399,7 +399,7 @@ static bool check_container(const struct container *container)
         report_termination(container, last, STUCK);
     else if (!waiting || field_is(waiting, "reason", "ContainerCreating,PodInitializing"))
         return false;
-    else if (!check_missing_reference(container->inquiry, container->pod, message))
+    else if (!check_sources(container->inquiry, container->pod, container->spec, message))
         report_start_error(container, message);
     return true;
 }

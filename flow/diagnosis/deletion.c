@@ -41,6 +41,7 @@ static void report_foreign_finalizer(struct inquiry *inquiry, const cJSON *objec
 
     if (manager)
         add_detail(finding, SAY("finalizer/manager", ARG(manager, manager)));
+    set_waits_for(finding, finalizer);
     advise(finding, SAY("finalizer/remove"));
     fix_finalizer(finding, object, finalizer);
 }
@@ -76,6 +77,15 @@ static void examine_remaining(struct inquiry *inquiry, const cJSON *items)
     cJSON_ArrayForEach (item, items)
         if (is_being_deleted(item))
             examine(inquiry, item);
+}
+
+static void examine_dependents(struct inquiry *inquiry, const cJSON *owner)
+{
+    follow_dependents(inquiry, owner);
+    const cJSON *map;
+    cJSON_ArrayForEach (map, inquiry_list(inquiry, "configmaps", namespace_of(owner), NULL))
+        if (is_owned_by(map, owner))
+            examine(inquiry, map);
 }
 
 static void examine_finalizer(struct inquiry *inquiry, const cJSON *object, const char *finalizer)
@@ -138,12 +148,15 @@ static void examine_terminating_namespace(struct inquiry *inquiry, const cJSON *
     const cJSON *deletion = condition_of(namespace, "NamespaceDeletionContentFailure");
     const cJSON *finalizers = condition_of(namespace, "NamespaceFinalizersRemaining"), *finalizer;
     if (field_is(discovery, "status", "True")) {
+        const cJSON *service;
+        cJSON_ArrayForEach (service, inquiry_list(inquiry, "apiservices", NULL, NULL))
+            examine(inquiry, service);
         cJSON *finding =
             report(inquiry, namespace, STUCK, "controller-manager", SAY("api-unavailable"));
         confirm_part(finding, namespace, discovery);
         add_detail(finding, QUOTE(json_str_or(discovery, "message", "")));
     }
-    if (field_is(deletion, "status", "True") && inquiry->reported == before)
+    if (field_is(deletion, "status", "True"))
         report_refusal(inquiry, namespace, SAY("action/be-emptied"),
                        json_str_or(deletion, "message", ""));
     if (field_is(finalizers, "status", "True") && inquiry->reported == before &&

@@ -178,7 +178,7 @@ static bool explain_outside(const struct need *need)
 static bool is_circular(const struct inquiry *inquiry, const cJSON *service)
 {
     for (int i = 0; i < inquiry->depth; i++) {
-        const cJSON *pod = inquiry->chain[i];
+        const cJSON *pod = inquiry->chain[i].object;
         if (field_is(pod, "kind", "Pod") && same_text(namespace_of(pod), namespace_of(service)) &&
             is_selected(pod, json_path(service, "spec.selector")))
             return true;
@@ -209,7 +209,7 @@ static void explain_backend(const struct need *need, const cJSON *service, const
         return;
     }
     bool waits = examine(inquiry, service);
-    cJSON *cause = strmap_get(&inquiry->causes, json_str(service, "metadata.uid"));
+    cJSON *cause = cause_below(inquiry, service);
     explain_hop(need, hop);
     mark_consequence(need->finding, cause);
     if (!cause && (waits || field_is(hop, "cause", "pods-not-ready,no-endpoints")))
@@ -241,7 +241,7 @@ static void advise_on_peer(const struct need *need)
             fix_set(need->finding, service, service, "spec.publishNotReadyAddresses",
                     cJSON_CreateTrue());
     } else if (examine(inquiry, peer)) {
-        cJSON *cause = strmap_get(&inquiry->causes, json_str(peer, "metadata.uid"));
+        cJSON *cause = cause_below(inquiry, peer);
         mark_consequence(need->finding, cause);
         if (!cause)
             json_set_str(need->finding, "reason", "dependency-starting");
@@ -253,8 +253,7 @@ static bool explain_alias(const struct need *need, const cJSON *service)
     if (!need->fails || !examine(need->container->inquiry, service))
         return false;
     explain(need->finding, SAY("external-name", ARG(connects, need->connects)));
-    mark_consequence(need->finding, strmap_get(&need->container->inquiry->causes,
-                                               json_str(service, "metadata.uid")));
+    mark_consequence(need->finding, cause_below(need->container->inquiry, service));
     return true;
 }
 

@@ -1,6 +1,5 @@
-/* The three questions: one object, everything, and a URL. Each starts the same examinations at
- * another place. From a workload they also go up to its Services and their routes, so that the
- * findings do not depend on what was asked. */
+/* The three questions: one object, everything, and a URL. Each starts the same walk at another
+ * place. */
 #include "flow/diagnosis/diagnosis.h"
 #include "flow/diagnosis/examine.h"
 #include "flow/diagnosis/verdict.h"
@@ -50,7 +49,7 @@ static cJSON *describe_status(const cJSON *object, bool is_stuck)
                  : NULL;
 }
 
-/* An object may be missing because the API refused to create it. */
+/* An object may be missing because the API refused to create it, or Helm did not get that far. */
 static void examine_missing(struct inquiry *inquiry, const struct kind *kind, const cJSON *object)
 {
     const cJSON *step, *last = NULL;
@@ -63,6 +62,7 @@ static void examine_missing(struct inquiry *inquiry, const struct kind *kind, co
     if (field_is(last, "verb", "create") && !json_get(last, "subresource") &&
         json_str(last, "error"))
         report_refusal(inquiry, object, SAY("action/be-created"), json_str(last, "error"));
+    follow_release(inquiry, object);
 }
 
 static void note_circumstances(struct inquiry *inquiry, const cJSON *object)
@@ -100,25 +100,6 @@ static cJSON *conclude(struct inquiry *inquiry, const cJSON *object, bool exists
     return diagnosis;
 }
 
-static void examine_root(struct inquiry *inquiry, const cJSON *object)
-{
-    bool waits = examine(inquiry, object);
-    if (field_is(object, "kind", "Service"))
-        examine_routes_to(inquiry, object);
-    if (field_is(object, "kind", "Service") && !waits)
-        examine_clients_of(inquiry, object);
-    if (field_is(object, "kind", "Pod") && !waits && !pod_has_ended(object) &&
-        !json_path(object, "metadata.ownerReferences"))
-        examine_services_of(inquiry, object);
-    if (is_being_deleted(object) || !json_path(object, "spec.template.spec.containers") ||
-        field_is(object, "kind", "Job") || json_int(object, "spec.replicas", 1) == 0)
-        return;
-    inquiry->chain[inquiry->depth++] = object;
-    examine_services_of(inquiry, object);
-    if (!waits)
-        examine_autoscalers_of(inquiry, object);
-}
-
 cJSON *diagnose(struct api *api, const struct kinds *kinds, const struct kind *kind,
                 const char *namespace, const char *name, bool may_fetch, struct error **err)
 {
@@ -127,8 +108,10 @@ cJSON *diagnose(struct api *api, const struct kinds *kinds, const struct kind *k
     cleanup_json cJSON *object = api_request(
         api, &(struct api_call){.path = path, .accept = is_secret(kind) ? ONLY_METADATA : NULL},
         &failure);
-    if (object && is_secret(kind))
+    if (object && is_secret(kind)) {
         json_set_str(object, "kind", kind->name);
+        json_set_str(object, "apiVersion", kind->api_version);
+    }
     bool exists = object != NULL;
     if (!exists && failure->code != 404) {
         error_move(err, failure);
@@ -139,7 +122,7 @@ cJSON *diagnose(struct api *api, const struct kinds *kinds, const struct kind *k
     inquiry_init(&inquiry, api, kinds);
     inquiry.may_fetch = inquiry.reader.may_vary = may_fetch;
     if (exists) {
-        examine_root(&inquiry, object);
+        examine_asked(&inquiry, object);
     } else {
         object = cJSON_CreateObject();
         json_set_str(object, "kind", kind->name);
@@ -163,10 +146,11 @@ static bool examine_everything(struct inquiry *inquiry, const char *namespace, s
         return false;
     const cJSON *item;
     if (!namespace) {
-        cJSON_ArrayForEach (item, inquiry_list(inquiry, "nodes", NULL, NULL))
-            examine(inquiry, item);
-        cJSON_ArrayForEach (item, inquiry_list(inquiry, "namespaces", NULL, NULL))
-            examine(inquiry, item);
+        static const char *const types[] = {"nodes", "apiservices", "mutatingwebhookconfigurations",
+                                            "validatingwebhookconfigurations", "namespaces"};
+        for (size_t i = 0; i < ARRAY_LEN(types); i++)
+            cJSON_ArrayForEach (item, inquiry_list(inquiry, types[i], NULL, NULL))
+                examine(inquiry, item);
         return true;
     }
     bool missing;
@@ -261,8 +245,9 @@ cJSON *diagnose_url(struct api *api, const struct kinds *kinds, struct path_quer
     examine_answer(&inquiry, path);
     inquiry.only_service = service ? name_of(service) : NULL;
     examine(&inquiry, object_of_hop(&inquiry, hop_with(path, "object.kind", "Ingress,HTTPRoute")));
-    if (service && !examine(&inquiry, service) && !query.from)
-        examine_clients_of(&inquiry, service);
+    examine(&inquiry, service);
+    if (service && !query.from)
+        follow_clients(&inquiry, service);
     cleanup_json cJSON *verdict = verdict_of(&inquiry, false);
     cJSON *findings = json_ensure_array(path, "findings"), *finding;
     /* A test request settles what the diagnosis alone can only suspect. */

@@ -6,20 +6,51 @@
 /* An answer of a component normally takes milliseconds. Timestamps have whole seconds. */
 enum { PATIENCE_SECONDS = 3 };
 
-/* --- examine.c --- */
-/* Follows the chain down to this object, whatever its kind. Each is examined once. NULL is fine. */
+/* --- walk.c. The follow_ and find_ functions of the other files are its edges. --- */
+/* Checks the object and what it depends on, each once. NULL is fine. */
 bool examine(struct inquiry *inquiry, const cJSON *object);
-/* Examines what the object owns. Returns how many such objects there are. */
-size_t examine_dependents(struct inquiry *inquiry, const cJSON *owner);
+void examine_asked(struct inquiry *inquiry, const cJSON *object);
+/* As examine(), but returns the deepest finding that is stuck, or NULL. */
+cJSON *cause_below(struct inquiry *inquiry, const cJSON *object);
+/* Does the object at hand, or a part of it, have a finding so far? */
+bool has_reported(const struct inquiry *inquiry);
+bool is_on_chain(const struct inquiry *inquiry, const cJSON *object);
+
+/* --- owners.c --- */
+/* Of the workloads, pods, claims, routes, Services and custom resources. */
+void examine_matching(struct inquiry *inquiry, const char *namespace,
+                      bool (*matches)(const cJSON *object, const void *context),
+                      const void *context);
 /* Examines the workloads for whose pod template `matches` is true. Returns the first, or NULL. */
 const cJSON *examine_workloads(struct inquiry *inquiry, const char *namespace,
                                bool (*matches)(const cJSON *template, const void *context),
                                const void *context);
-
-void examine_namespace(struct inquiry *inquiry, const cJSON *namespace);
-/* The owner of the object's owner and so on, as far as they can be read; else the object. */
+/* The workload of a pod, as far as its owners can be read; else the object. */
 const cJSON *top_owner(struct inquiry *inquiry, const cJSON *object);
-bool check_conditions(struct inquiry *inquiry, const cJSON *object, const cJSON *conditions);
+void follow_contents(struct inquiry *inquiry, const cJSON *namespace);
+void follow_dependents(struct inquiry *inquiry, const cJSON *owner);
+void follow_custom_owner(struct inquiry *inquiry, const cJSON *object);
+
+/* --- references.c, conditions.c, controllers.c --- */
+void follow_named(struct inquiry *inquiry, const cJSON *object);
+cJSON *find_named_cause(struct inquiry *inquiry, const cJSON *object, cJSON *finding);
+/* From a missing object to the custom resource that may be meant to create it. */
+cJSON *find_maker(struct inquiry *inquiry, const cJSON *object, cJSON *finding);
+void examine_status(struct inquiry *inquiry, const cJSON *object);
+/* Puts the object's bad conditions and its last warning before the finding's other details. */
+void add_own_words(struct inquiry *inquiry, cJSON *finding, const cJSON *object);
+cJSON *find_controller_cause(struct inquiry *inquiry, const cJSON *object, cJSON *finding);
+void follow_controller(struct inquiry *inquiry, const cJSON *object);
+
+/* --- webhooks.c, releases.c --- */
+void follow_webhook_services(struct inquiry *inquiry, const cJSON *configuration);
+void examine_webhooks(struct inquiry *inquiry, const cJSON *configuration);
+cJSON *find_webhook_cause(struct inquiry *inquiry, const cJSON *object, cJSON *finding);
+/* An object without a UID is one that does not exist, and may be part of any release. */
+void follow_release(struct inquiry *inquiry, const cJSON *object);
+void follow_release_parts(struct inquiry *inquiry, const cJSON *release);
+void examine_release(struct inquiry *inquiry, const cJSON *release);
+cJSON *compare_with_release(struct inquiry *inquiry, const cJSON *pod, cJSON *finding);
 
 /* --- hosts.c --- */
 /* How to look after a component. host: NULL for any control plane machine. */
@@ -47,7 +78,7 @@ void explain_blocked_rollout(struct inquiry *inquiry, cJSON *finding, const cJSO
                              const char *message);
 
 void examine_autoscaler(struct inquiry *inquiry, const cJSON *autoscaler);
-void examine_autoscalers_of(struct inquiry *inquiry, const cJSON *workload);
+void follow_autoscalers(struct inquiry *inquiry, const cJSON *workload);
 bool check_memory_unit(struct inquiry *inquiry, const cJSON *pod);
 /* A runtime's error without its wrappings. The caller frees it. */
 char *plain_error(const char *text);
@@ -75,6 +106,9 @@ void report_refusal(struct inquiry *inquiry, const cJSON *object, const struct p
                     const char *message);
 
 /* --- workloads.c, jobs.c --- */
+void follow_replica_sets(struct inquiry *inquiry, const cJSON *deployment);
+void follow_own_pods(struct inquiry *inquiry, const cJSON *workload);
+void follow_jobs(struct inquiry *inquiry, const cJSON *cron_job);
 void examine_deployment(struct inquiry *inquiry, const cJSON *deployment);
 void examine_replica_set(struct inquiry *inquiry, const cJSON *set);
 void examine_stateful_set(struct inquiry *inquiry, const cJSON *set);
@@ -90,23 +124,22 @@ void examine_pod(struct inquiry *inquiry, const cJSON *pod);
 bool check_node_of_pod(struct inquiry *inquiry, const cJSON *pod);
 void examine_unscheduled_pod(struct inquiry *inquiry, const cJSON *pod);
 /* Adds a detail for each node, saying why the pod (or template) does not fit there. verdicts: the
- * scheduler's reasons by node, or NULL. Returns false if the nodes cannot be listed. */
+ * scheduler's reasons by node, or NULL. Returns whether every node has such a reason. */
 bool add_node_reasons(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
                       const cJSON *verdicts);
 bool examine_containers(struct inquiry *inquiry, const cJSON *pod);
-/* For a kubelet's message that names a ConfigMap, a Secret or one of their keys as missing. */
-bool check_missing_reference(struct inquiry *inquiry, const cJSON *pod, const char *message);
-
-void report_missing_source(struct inquiry *inquiry, const cJSON *pod, const char *kind,
-                           const char *name);
+/* Reports the ConfigMaps, Secrets and keys that this part of a pod needs, and that are missing.
+ * message: the kubelet's, or "". */
+bool check_sources(struct inquiry *inquiry, const cJSON *pod, const cJSON *part,
+                   const char *message);
+/* For a pod or template that is stuck before it has come to need them. */
+cJSON *check_later_needs(struct inquiry *inquiry, const cJSON *object, cJSON *finding);
 
 /* --- templates.c --- */
 const cJSON *template_of(const cJSON *object); /* a pod is its own */
 /* As fix_set(), for a node of a pod or ReplicaSet. The change is to the workload's template. */
 void fix_template(struct inquiry *inquiry, cJSON *finding, const cJSON *pod, const cJSON *parent,
                   const char *field, cJSON *value);
-/* Names the field in which the pod refers to a ConfigMap, a Secret or a key of this name. */
-void fix_reference(struct inquiry *inquiry, cJSON *finding, const cJSON *pod, const char *name);
 
 /* --- changes.c, traffic.c --- */
 /* Adds what was changed lately in the workloads of these pods, and in what they depend on. */
@@ -134,16 +167,17 @@ bool is_selected(const cJSON *pod, const void *selector);
 void add_other_ports(cJSON *finding, const cJSON *service, const cJSON *used);
 /* A running pod behind the Service, or NULL. */
 const cJSON *pod_of_service(struct inquiry *inquiry, const cJSON *service);
-/* Examines the Ingresses and HTTPRoutes that lead to a Service. */
-void examine_routes_to(struct inquiry *inquiry, const cJSON *service);
+void follow_selected_pods(struct inquiry *inquiry, const cJSON *service);
+void follow_serving_workloads(struct inquiry *inquiry, const cJSON *service);
+void follow_routes(struct inquiry *inquiry, const cJSON *service);
 /* Examines the Services that select a workload's pods, and the routes to them. */
-void examine_services_of(struct inquiry *inquiry, const cJSON *workload);
+void follow_services(struct inquiry *inquiry, const cJSON *workload);
 
 /* --- peers.c, ingress_rules.c --- */
 
 void check_mixed_workloads(struct inquiry *inquiry, const cJSON *service, const cJSON *pods);
 /* Examines the pods of its namespace that are set up to use the Service, and cannot reach it. */
-void examine_clients_of(struct inquiry *inquiry, const cJSON *service);
+void follow_clients(struct inquiry *inquiry, const cJSON *service);
 /* path: an item of a rule's http.paths. */
 bool check_ingress_path(struct inquiry *inquiry, const cJSON *ingress, const cJSON *path);
 void check_ingress_tls(struct inquiry *inquiry, const cJSON *ingress);

@@ -99,7 +99,7 @@ static cJSON *read_once(struct inquiry *inquiry, const struct api_call *call, co
     if (err->code == 404)
         strmap_add(&inquiry->missing, call->path);
     else if (err->code == 403)
-        strmap_add(&inquiry->unreadable, resource);
+        strmap_at(&inquiry->unreadable, resource)->number |= !error_is(err, NOT_RECORDED);
     else
         add_doubt(inquiry, SAY("cannot-read", ARG(resource, resource), ARG(message, err->message)));
     inquiry->api_is_failing = err->code == 0;
@@ -121,17 +121,30 @@ const cJSON *inquiry_get(struct inquiry *inquiry, const char *type, const char *
                          const char *name, bool *missing)
 {
     const struct kind *kind = *name ? kinds_resolve(inquiry->kinds, type, NULL) : NULL;
+    return inquiry_get_kind(inquiry, kind, namespace, name, missing);
+}
+
+const struct kind *inquiry_kind_of(const struct inquiry *inquiry, const cJSON *object)
+{
+    return kinds_find(inquiry->kinds, json_str_or(object, "apiVersion", ""), kind_of(object));
+}
+
+const cJSON *inquiry_get_kind(struct inquiry *inquiry, const struct kind *kind,
+                              const char *namespace, const char *name, bool *missing)
+{
     if (missing)
         *missing = false;
-    if (!kind)
+    if (!kind || !*name)
         return NULL;
     cleanup_free char *path = kind_path(kind, namespace, name);
     struct api_call call = {.path = path};
     if (is_secret(kind))
         call.accept = ONLY_METADATA;
     cJSON *object = read_once(inquiry, &call, kind->resource);
-    if (field_is(object, "kind", "PartialObjectMetadata"))
+    if (field_is(object, "kind", "PartialObjectMetadata")) {
         json_set_str(object, "kind", kind->name);
+        json_set_str(object, "apiVersion", kind->api_version);
+    }
     if (missing)
         *missing = strmap_has(&inquiry->missing, path);
     return object;
@@ -161,6 +174,26 @@ const cJSON *inquiry_list(struct inquiry *inquiry, const char *type, const char 
 {
     const struct kind *kind = kinds_resolve(inquiry->kinds, type, NULL);
     return kind ? inquiry_list_kind(inquiry, kind, namespace, query) : NULL;
+}
+
+const cJSON *inquiry_custom_objects(struct inquiry *inquiry, const char *namespace)
+{
+    enum { KINDS_MAX = 200 };
+    cleanup_free char *key = mem_printf("custom %s", namespace);
+    struct strmap_entry *all = strmap_at(&inquiry->answers, key);
+    if (all->value)
+        return all->value;
+    all->value = cJSON_CreateArray();
+    cJSON *item;
+    for (size_t i = 0, count = 0; i < inquiry->kinds->count; i++) {
+        const struct kind *kind = &inquiry->kinds->items[i];
+        if (group_is_custom(kind->group) && kind->listable && (!*namespace || kind->namespaced) &&
+            kind == kinds_find(inquiry->kinds, kind->api_version, kind->name) &&
+            count++ < KINDS_MAX)
+            cJSON_ArrayForEach (item, inquiry_list_kind(inquiry, kind, namespace, NULL))
+                cJSON_AddItemReferenceToArray(all->value, item);
+    }
+    return all->value;
 }
 
 const cJSON *inquiry_pods(struct inquiry *inquiry, const char *namespace, const cJSON *selector)

@@ -11,7 +11,17 @@
 #include "flow/findings/phrase.h"
 #include "flow/path/query.h"
 
-enum { CHAIN_MAX = 16 };
+enum { CHAIN_MAX = 16, VISIT_FINDINGS_MAX = 32 };
+
+/* An object that is being examined, and the findings of its check. */
+struct visit {
+    const cJSON *object;
+    size_t reported_before, parts, count;
+    struct {
+        const cJSON *object;
+        cJSON *finding;
+    } found[VISIT_FINDINGS_MAX];
+};
 
 struct inquiry {
     struct api *api;
@@ -20,12 +30,12 @@ struct inquiry {
     struct strmap answers;         /* by path; NULL for what could not be read */
     struct strmap logs;            /* by path; see container_log() */
     struct strmap missing;         /* the paths that were answered with 404 */
-    struct strmap unreadable;      /* the resources that the user may not read */
+    struct strmap unreadable;      /* resources; 1 if forbidden, 0 if a saved file lacks them */
     struct strmap events;          /* by the uid of their object: arrays of references */
     struct strmap examined;        /* by uid: whether something was found */
     struct strmap backends;        /* by uid: see pod_of_service() */
     struct strmap folded;          /* the findings, by what makes them equal */
-    const cJSON *chain[CHAIN_MAX]; /* from the object that was asked about to the one at hand */
+    struct visit chain[CHAIN_MAX]; /* from the object that was asked about to the one at hand */
     int depth;
     cJSON *findings, *hints, *notes;
     cJSON *checked;         /* phrases for what has been looked at */
@@ -61,11 +71,17 @@ const cJSON *inquiry_read(struct inquiry *inquiry, const char *path);
  * not to exist; missing may be NULL. */
 const cJSON *inquiry_get(struct inquiry *inquiry, const char *type, const char *namespace,
                          const char *name, bool *missing);
+const cJSON *inquiry_get_kind(struct inquiry *inquiry, const struct kind *kind,
+                              const char *namespace, const char *name, bool *missing);
+/* Of an object, or of a reference with an apiVersion. NULL if it is not served. */
+const struct kind *inquiry_kind_of(const struct inquiry *inquiry, const cJSON *object);
 /* The items, each with its kind and apiVersion. namespace and query may be NULL. */
 const cJSON *inquiry_list(struct inquiry *inquiry, const char *type, const char *namespace,
                           const char *query);
 const cJSON *inquiry_list_kind(struct inquiry *inquiry, const struct kind *kind,
                                const char *namespace, const char *query);
+/* Of all custom kinds, as one list. */
+const cJSON *inquiry_custom_objects(struct inquiry *inquiry, const char *namespace);
 /* The pods that a metav1.LabelSelector selects. */
 const cJSON *inquiry_pods(struct inquiry *inquiry, const char *namespace, const cJSON *selector);
 const cJSON *inquiry_pods_on(struct inquiry *inquiry, const char *node);
@@ -102,6 +118,8 @@ cJSON *report(struct inquiry *inquiry, const cJSON *object, enum urgency urgency
               const char *component, const struct phrase *symptom);
 /* These do nothing if the finding is NULL. */
 void set_cause(cJSON *finding, const char *cause); /* instead of the one in its phrase's code */
+/* Names the controller, provisioner or finalizer that has to act. */
+void set_waits_for(cJSON *finding, const char *name);
 /* Findings with the same subject in one namespace have one cause. name may be NULL. */
 void set_subject(cJSON *finding, const char *kind, const char *name);
 /* Names the cause behind a symptom. Its evidence and its fix are added afterwards. */
@@ -114,6 +132,8 @@ void mark_consequence(cJSON *finding, cJSON *cause);
 void add_note(struct inquiry *inquiry, const struct phrase *phrase);
 /* A note that keeps health from being verified. */
 void add_doubt(struct inquiry *inquiry, const struct phrase *phrase);
+/* Is the object at hand examined only because it is in the namespace? */
+bool is_unasked(const struct inquiry *inquiry);
 /* True for the first call with this text. */
 bool is_first_time(struct inquiry *inquiry, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

@@ -148,7 +148,6 @@ void examine_job(struct inquiry *inquiry, const cJSON *job)
     }
     if (check_suspended(inquiry, job))
         return;
-    size_t before = inquiry->reported;
     const cJSON *pods = inquiry_pods(inquiry, namespace_of(job), json_path(job, "spec.selector"));
     const cJSON *pod, *last_failed = NULL;
     int64_t active = pods ? 0 : json_int(job, "status.active", 0), succeeded = 0;
@@ -169,13 +168,15 @@ void examine_job(struct inquiry *inquiry, const cJSON *job)
         const cJSON *condition = condition_of(job, "Failed");
         report_failed_job(inquiry, job, condition ? condition : condition_of(job, "FailureTarget"),
                           last_failed != NULL);
-    } else if (inquiry->reported != before) {
+    } else if (has_reported(inquiry)) {
         return;
     } else if (active) {
         confirm_field(report(inquiry, job, WORKING, NULL, SAY("running")), job, "status.active");
     } else if (!same_text(manager, "kubernetes.io/job-controller")) {
-        cite_part(report(inquiry, job, STUCK, NULL, SAY("operator/job", ARG(manager, manager))),
-                  job, json_path(job, "spec.managedBy"));
+        cJSON *finding =
+            report(inquiry, job, STUCK, NULL, SAY("operator/job", ARG(manager, manager)));
+        cite_part(finding, job, json_path(job, "spec.managedBy"));
+        set_waits_for(finding, manager);
     } else if (json_int(job, "spec.parallelism", 1) == 0) {
         cJSON *finding = report(inquiry, job, STUCK, NULL, SAY("suspended/parallelism"));
         confirm_field(finding, job, "spec.parallelism");
@@ -217,19 +218,31 @@ static void check_overrun(struct inquiry *inquiry, const cJSON *cron_job, const 
     add_log_lines(finding, pod ? container_log(&container, false) : NULL);
 }
 
+static const cJSON *latest_job(struct inquiry *inquiry, const cJSON *cron_job)
+{
+    const cJSON *job, *latest = NULL;
+    cJSON_ArrayForEach (job, inquiry_list(inquiry, "jobs.batch", namespace_of(cron_job), NULL))
+        if (is_owned_by(job, cron_job))
+            latest = newer(latest, job);
+    return latest;
+}
+
+void follow_jobs(struct inquiry *inquiry, const cJSON *cron_job)
+{
+    if (json_bool(cron_job, "spec.suspend", false))
+        return;
+    const cJSON *job, *latest = latest_job(inquiry, cron_job);
+    cJSON_ArrayForEach (job, inquiry_list(inquiry, "jobs.batch", namespace_of(cron_job), NULL))
+        if (job == latest || (is_owned_by(job, cron_job) && !condition_is(job, "Failed", "True") &&
+                              !condition_is(job, "Complete", "True")))
+            examine(inquiry, job);
+}
+
 void examine_cron_job(struct inquiry *inquiry, const cJSON *cron_job)
 {
     if (check_suspended(inquiry, cron_job))
         return;
-    const cJSON *job, *latest = NULL;
-    cJSON_ArrayForEach (job, inquiry_list(inquiry, "jobs.batch", namespace_of(cron_job), NULL)) {
-        if (!is_owned_by(job, cron_job))
-            continue;
-        latest = newer(latest, job);
-        if (!condition_is(job, "Failed", "True") && !condition_is(job, "Complete", "True"))
-            examine(inquiry, job);
-    }
-    examine(inquiry, latest);
+    const cJSON *latest = latest_job(inquiry, cron_job);
     if (!latest)
         add_doubt(inquiry, SAY("schedule/no-job", ARG(cronJob, name_of(cron_job))));
     check_replaced(inquiry, cron_job);

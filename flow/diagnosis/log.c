@@ -58,6 +58,11 @@ static enum line_kind classify(const char *text)
     return pattern_test(&success, text) ? LINE_SUCCESS : LINE_PLAIN;
 }
 
+bool log_is_failure(const char *text)
+{
+    return pattern_test(&failure, text);
+}
+
 /* Hashes the words that have no digit. */
 static uint64_t shape_of(const char *text)
 {

@@ -26,6 +26,7 @@ struct log {
 };
 /* text: as the API returns it with timestamps=true. */
 struct log *log_parse(const char *text);
+bool log_is_failure(const char *text); /* by its words alone */
 bool log_repeats_later(const struct log *log, int index);
 /* Sets the finding's "logs" to the last lines, without stack frames and repetitions. */
 void add_log_lines(cJSON *finding, const struct log *log);

@@ -99,7 +99,7 @@ static bool check_log(const struct container *container)
         return is_alarm;
     }
     /* In an overview, every pod speaks for itself, and only about errors. */
-    bool is_overview = field_is(container->inquiry->chain[0], "kind", "Namespace");
+    bool is_overview = field_is(container->inquiry->chain[0].object, "kind", "Namespace");
     if (!is_overview && has_failing_partner(container))
         report_draft(container, draft, &(struct logged_error){0}, HINT);
     if (!is_overview && !error.line)

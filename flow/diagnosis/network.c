@@ -2,6 +2,7 @@
  * carries the traffic there? A Service without any pod is followed to the workload whose template
  * it would select, because the cause is usually there. */
 #include "common/api/selector.h"
+#include "flow/path/port.h"
 #include "flow/diagnosis/examine.h"
 #include "flow/client/patterns.h"
 #include "flow/path/sockets.h"
@@ -62,16 +63,15 @@ static int shared_keys(const cJSON *pod, const cJSON *selector)
 
 static void report_no_pods(struct inquiry *inquiry, const cJSON *service, const cJSON *selector)
 {
-    size_t before = inquiry->reported;
     const cJSON *workload =
         examine_workloads(inquiry, namespace_of(service), is_selected, selector);
-    if (inquiry->reported != before)
+    /* The walk may have come from that workload, which then says why it has no pods. */
+    if (has_reported(inquiry) ||
+        (json_int(workload, "spec.replicas", 0) && is_on_chain(inquiry, workload)))
         return;
     if (workload) {
-        /* Nobody has asked for this Service, and nothing leads to it. */
-        bool is_unused = inquiry->depth == 2 && field_is(inquiry->chain[0], "kind", "Namespace");
         cJSON *finding = report(
-            inquiry, service, is_unused ? AS_CONFIGURED : STUCK, NULL,
+            inquiry, service, is_unasked(inquiry) ? AS_CONFIGURED : STUCK, NULL,
             SAY("scaled-to-zero", ARG(kind, kind_of(workload)), ARG(workload, name_of(workload))));
         confirm_field(finding, workload, "spec.replicas");
         if (json_path(workload, "spec.replicas"))
@@ -139,45 +139,88 @@ static int count_ready_endpoints(struct inquiry *inquiry, const cJSON *service)
     return slices ? ready : -1;
 }
 
+static const cJSON *selected_pods(struct inquiry *inquiry, const cJSON *service)
+{
+    if (!first_at(service, "spec.selector") || field_is(service, "spec.type", "ExternalName"))
+        return NULL;
+    cleanup_json cJSON *by_labels = cJSON_CreateObject();
+    json_set(by_labels, "matchLabels", json_dup(json_path(service, "spec.selector")));
+    return inquiry_pods(inquiry, namespace_of(service), by_labels);
+}
+
+void follow_selected_pods(struct inquiry *inquiry, const cJSON *service)
+{
+    const cJSON *pod;
+    cJSON_ArrayForEach (pod, selected_pods(inquiry, service))
+        if (!pod_has_ended(pod) && !is_being_deleted(pod))
+            examine(inquiry, pod);
+}
+
+void follow_serving_workloads(struct inquiry *inquiry, const cJSON *service)
+{
+    const cJSON *pod;
+    cJSON_ArrayForEach (pod, selected_pods(inquiry, service)) {
+        const cJSON *workload = pod_has_ended(pod) ? NULL : top_owner(inquiry, pod);
+        if (!field_is(workload, "apiVersion", "apps/v1") || is_on_chain(inquiry, workload))
+            continue;
+        examine(inquiry, workload);
+        follow_autoscalers(inquiry, workload);
+    }
+}
+
+/* A request's path ends at pods that are not ready, but their ports can be compared already. */
+static void check_unready_port(struct inquiry *inquiry, const cJSON *service, const cJSON *pod)
+{
+    const cJSON *port = first_at(service, "spec.ports");
+    const char *name = json_str(port, "targetPort");
+    int number = name ? port_by_name(pod, name) : (int)json_int(port, "targetPort", 0);
+    cleanup_json cJSON *sockets = number ? sockets_read(&inquiry->reader, pod) : NULL,
+                       *open = sockets_describe(sockets);
+    int actual = sockets_first_port(sockets);
+    if (!port || field_is(service, "spec.clusterIP", "None") ||
+        !field_is(port, "protocol", "TCP") ||
+        (number && (!actual || sockets_find(sockets, number, false) != LISTENER_NONE ||
+                    port_has_other_purpose(pod, number, actual))))
+        return;
+    cJSON *finding = report(inquiry, service, STUCK, NULL,
+                            SAY("target-port/unready", ARG(target, json_get(port, "targetPort")),
+                                ARG(pod, name_of(pod)), ARG(ports, open)));
+    cite_part(finding, service, port);
+    fix_set(finding, service, port, "targetPort", NULL);
+}
+
 static void examine_backends(struct inquiry *inquiry, const cJSON *service, const cJSON *selector)
 {
-    cleanup_json cJSON *by_labels = cJSON_CreateObject();
-    json_set(by_labels, "matchLabels", json_dup(selector));
-    const cJSON *pods = inquiry_pods(inquiry, namespace_of(service), by_labels), *pod;
-    size_t before = inquiry->reported;
-    int active = 0, ready = 0, endpoints = count_ready_endpoints(inquiry, service);
+    const cJSON *pods = selected_pods(inquiry, service), *pod, *any = NULL;
+    int ready = 0, endpoints = count_ready_endpoints(inquiry, service);
     int64_t waited = inquiry_age_of_spec(inquiry, service);
     cJSON_ArrayForEach (pod, pods) {
         if (pod_has_ended(pod) || is_being_deleted(pod))
             continue;
-        active++;
+        any = pod;
         ready += condition_is(pod, "Ready", "True");
         int64_t age = inquiry_age(inquiry, condition_of(pod, "Ready"), "lastTransitionTime");
         waited = age < waited ? age : waited;
-        examine(inquiry, pod);
     }
-    if (pods && !active)
+    if (any && !ready && inquiry->last_stuck)
+        check_unready_port(inquiry, service, any);
+    if (pods && !any)
         report_no_pods(inquiry, service, selector);
     else if (pods)
         check_ports(inquiry, service);
     else if (endpoints == 0)
         cite_part(report(inquiry, service, STUCK, NULL, SAY("no-endpoints/no-ready-pod")), service,
                   selector);
-    if (inquiry->reported == before)
+    if (!has_reported(inquiry))
         check_mixed_workloads(inquiry, service, pods);
     /* A pod without the named port is no endpoint. */
     if (ready && json_str(first_at(service, "spec.ports"), "targetPort"))
         ready = 1;
-    if (inquiry->reported == before && endpoints >= 0 && endpoints < ready)
+    if (!has_reported(inquiry) && endpoints >= 0 && endpoints < ready)
         report_waiting(
             inquiry, service,
             (struct duty){"controller-manager", NULL, SAY("action/list-ready-pods-endpoints")},
             waited);
-    cJSON_ArrayForEach (pod, pods) {
-        const cJSON *workload = pod_has_ended(pod) ? NULL : top_owner(inquiry, pod);
-        if (field_is(workload, "apiVersion", "apps/v1") && !examine(inquiry, workload))
-            examine_autoscalers_of(inquiry, workload);
-    }
 }
 
 static void check_load_balancer(struct inquiry *inquiry, const cJSON *service)
@@ -263,16 +306,19 @@ static bool is_meant_for(struct inquiry *inquiry, const cJSON *service, const cJ
            !inquiry_get(inquiry, "deployments.apps", namespace_of(service), name_of(service), NULL);
 }
 
-void examine_services_of(struct inquiry *inquiry, const cJSON *workload)
+void follow_services(struct inquiry *inquiry, const cJSON *workload)
 {
-    const cJSON *service, *template = field_is(workload, "kind", "Pod")
-                                          ? workload
-                                          : json_path(workload, "spec.template");
+    /* A workload speaks for its pods, and one without any is meant to get no requests. */
+    if (field_is(workload, "kind", "Pod")
+            ? pod_has_ended(workload) || json_path(workload, "metadata.ownerReferences")
+            : json_int(workload, "spec.replicas", 1) == 0)
+        return;
+    const cJSON *service;
     cJSON_ArrayForEach (service, inquiry_list(inquiry, "services", namespace_of(workload), NULL))
         if (json_path(service, "spec.selector") &&
-            is_meant_for(inquiry, service, workload, template)) {
-            if (!examine(inquiry, service))
-                examine_clients_of(inquiry, service);
-            examine_routes_to(inquiry, service);
+            is_meant_for(inquiry, service, workload, template_of(workload))) {
+            examine(inquiry, service);
+            follow_clients(inquiry, service);
+            follow_routes(inquiry, service);
         }
 }

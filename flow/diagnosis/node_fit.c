@@ -242,6 +242,7 @@ bool add_node_reasons(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
     cleanup_json cJSON *requests = quota_pod_amounts(pod, "requests");
     cleanup_json cJSON *groups = cJSON_CreateArray();
     int looked_into = 0;
+    bool none_fits = nodes != NULL;
     cJSON_ArrayForEach (node, nodes) {
         cleanup_json cJSON *reasons = cJSON_CreateArray();
         struct fit fit = {inquiry,  pod,  json_get(pod, "spec"),
@@ -262,6 +263,7 @@ bool add_node_reasons(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
             check_attraction(&fit);
         if (!reasons->child)
             add_reason(&fit, QUOTE(verdict));
+        none_fits &= reasons->child != NULL;
         add_to_group(groups, reasons, node);
     }
     const cJSON *group;
@@ -269,5 +271,5 @@ bool add_node_reasons(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
         add_detail(finding, SAY("misfit", ARG(nodes, json_get(group, "nodes")),
                                 ARG(more, json_get(group, "more")),
                                 ARG(reasons, json_get(group, "reasons"))));
-    return nodes != NULL;
+    return none_fits;
 }

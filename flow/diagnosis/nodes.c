@@ -3,13 +3,35 @@
 
 enum { RECENT_EVICTION_SECONDS = 120, HISTORIES_MAX = 8 };
 
-static void explain_budget(cJSON *finding, const cJSON *budget)
+static void explain_budget(struct inquiry *inquiry, cJSON *finding, const cJSON *budget)
 {
+    if (!finding)
+        return;
+    /* Without a count of its pods a budget allows nothing, whatever its numbers are. */
+    bool is_counted = !field_is(condition_of(budget, "DisruptionAllowed"), "reason", "SyncFailed");
+    cleanup_json cJSON *owners = cJSON_CreateArray();
+    const cJSON *pod;
+    cJSON *cause = NULL;
+    cJSON_ArrayForEach (
+        pod, inquiry_pods(inquiry, namespace_of(budget), json_path(budget, "spec.selector"))) {
+        const cJSON *owner = top_owner(inquiry, pod);
+        phrase_append(owners, SAY("object", ARG(kind, kind_of(owner)), ARG(name, name_of(owner))));
+        if (!condition_is(pod, "Ready", "True") && !pod_has_ended(pod) && !cause)
+            cause = cause_below(inquiry, pod);
+    }
+    confirm_field(finding, budget, "status.disruptionsAllowed");
+    add_own_words(inquiry, finding, budget);
+    if (cJSON_GetArraySize(owners) > 1 || !is_counted)
+        add_detail(finding, SAY("disruption-budget/owners", ARG(owners, owners)));
+    if (!is_counted)
+        return;
     add_detail(finding, SAY("disruption-budget/pods",
                             ARG(required, json_int(budget, "status.desiredHealthy", 0)),
                             ARG(healthy, json_int(budget, "status.currentHealthy", 0)),
                             ARG(expected, json_int(budget, "status.expectedPods", 0))));
-    confirm_field(finding, budget, "status.disruptionsAllowed");
+    mark_consequence(finding, cause);
+    if (cause)
+        return;
     fix_name(finding, budget,
              json_path(budget, "spec.minAvailable") ? "spec.minAvailable" : "spec.maxUnavailable");
     advise(finding, SAY("disruption-budget/relax"));
@@ -22,21 +44,26 @@ static bool stays_on_node(const cJSON *pod)
     return pod_has_ended(pod) || field_is(owner, "kind", "DaemonSet,Node");
 }
 
-static bool is_wanted_gone(struct inquiry *inquiry, const cJSON *pod)
+/* The API server's answer to a recent attempt that failed, or NULL. */
+static const char *eviction_error(struct inquiry *inquiry, const cJSON *pod)
 {
-    const cJSON *node = inquiry_get(inquiry, "nodes", NULL, json_str_or(pod, "spec.nodeName", ""),
-                                    NULL),
-                *step;
-    if (json_bool(node, "spec.unschedulable", false) && !stays_on_node(pod))
-        return true;
     if (inquiry->histories_read++ >= HISTORIES_MAX)
-        return false;
-    const struct kind *kind = kinds_find(inquiry->kinds, "v1", "Pod");
-    cJSON_ArrayForEach (step, inquiry_steps(inquiry, kind, namespace_of(pod), name_of(pod)))
+        return NULL;
+    const cJSON *step, *last = NULL;
+    cJSON_ArrayForEach (step, inquiry_steps(inquiry, inquiry_kind_of(inquiry, pod),
+                                            namespace_of(pod), name_of(pod)))
         if (field_is(step, "subresource", "eviction") && json_bool(step, "failed", false) &&
             json_int(step, "time", 0) / 1000000 > inquiry->now - RECENT_EVICTION_SECONDS)
-            return true;
-    return false;
+            last = step;
+    return last ? json_str_or(last, "error", "") : NULL;
+}
+
+static bool is_wanted_gone(struct inquiry *inquiry, const cJSON *pod)
+{
+    const cJSON *node =
+        inquiry_get(inquiry, "nodes", NULL, json_str_or(pod, "spec.nodeName", ""), NULL);
+    return (json_bool(node, "spec.unschedulable", false) && !stays_on_node(pod)) ||
+           eviction_error(inquiry, pod);
 }
 
 static bool forbids_eviction(const cJSON *budget, const cJSON *pod)
@@ -70,6 +97,7 @@ bool check_eviction(struct inquiry *inquiry, const cJSON *pod)
                       blocking, "spec.selector");
     else
         explain_budget(
+            inquiry,
             report(inquiry, pod, STUCK, "apiserver",
                    SAY("disruption-budget/pod", ARG(node, json_str_or(pod, "spec.nodeName", "")),
                        ARG(budget, name_of(blocking)))),
@@ -82,27 +110,28 @@ void examine_budget(struct inquiry *inquiry, const cJSON *budget)
     if (json_int(budget, "status.disruptionsAllowed", 0) > 0)
         return;
     const cJSON *pods =
-                    inquiry_pods(inquiry, namespace_of(budget), json_path(budget, "spec.selector")),
-                *pod;
+        inquiry_pods(inquiry, namespace_of(budget), json_path(budget, "spec.selector"));
     if (pods && !pods->child) {
         add_note(inquiry, SAY("disruption-budget/no-pods"));
         return;
     }
-    explain_budget(report(inquiry, budget, STUCK, "apiserver", SAY("disruption-budget")), budget);
-    cJSON_ArrayForEach (pod, pods)
-        if (!condition_is(pod, "Ready", "True"))
-            examine(inquiry, pod);
+    explain_budget(inquiry, report(inquiry, budget, STUCK, "apiserver", SAY("disruption-budget")),
+                   budget);
 }
 
 static void examine_drain(struct inquiry *inquiry, const cJSON *node)
 {
     add_note(inquiry, SAY("node/cordoned", ARG(node, name_of(node))));
     const cJSON *pod;
-    cJSON_ArrayForEach (pod, inquiry_pods_on(inquiry, name_of(node)))
-        if (is_being_deleted(pod))
+    cJSON_ArrayForEach (pod, inquiry_pods_on(inquiry, name_of(node))) {
+        if (is_being_deleted(pod)) {
             examine(inquiry, pod);
-        else if (!stays_on_node(pod))
-            check_eviction(inquiry, pod);
+        } else if (!stays_on_node(pod) && !check_eviction(inquiry, pod)) {
+            const char *error = eviction_error(inquiry, pod);
+            if (error && *error && !strstr(error, "disruption budget"))
+                report_refusal(inquiry, pod, SAY("action/be-evicted"), error);
+        }
+    }
 }
 
 void examine_node(struct inquiry *inquiry, const cJSON *node)

@@ -93,8 +93,10 @@ static void check_client_log(const struct container *client, const cJSON *servic
                 &error);
 }
 
-void examine_clients_of(struct inquiry *inquiry, const cJSON *service)
+void follow_clients(struct inquiry *inquiry, const cJSON *service)
 {
+    if (strmap_number(&inquiry->examined, json_str(service, "metadata.uid"), 0))
+        return;                        /* they all fail for the reason that has been found */
     enum { UNKNOWN_CLIENTS_MAX = 10 }; /* whose settings do not show whom they talk to */
     const cJSON *pod, *pods = inquiry_list(inquiry, "pods", namespace_of(service), NULL);
     int unknown = 0;

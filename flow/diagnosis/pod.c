@@ -78,13 +78,14 @@ static bool check_setup(struct inquiry *inquiry, const cJSON *pod)
     };
     const cJSON *event = inquiry_event(inquiry, pod, (struct event_filter){.warnings_only = true});
     const char *message = json_str_or(event, "message", "");
+    if (check_sources(inquiry, pod, json_path(pod, "spec.volumes"), message))
+        return true;
     for (size_t i = 0; i < ARRAY_LEN(stages); i++) {
         if (!field_is(event, "reason", stages[i].reasons))
             continue;
         struct duty network = {"kube-proxy", json_str(pod, "spec.nodeName"),
                                SAY("action/set-network")};
-        if (check_missing_reference(inquiry, pod, message) ||
-            (same_text(stages[i].cause, "sandbox") && check_component(inquiry, pod, network)))
+        if (same_text(stages[i].cause, "sandbox") && check_component(inquiry, pod, network))
             return true;
         cJSON *finding = report(inquiry, pod, STUCK, "kubelet", SAY(stages[i].cause));
         confirm_event(finding, event);
@@ -96,27 +97,6 @@ static bool check_setup(struct inquiry *inquiry, const cJSON *pod)
         explain_blocked_rollout(inquiry, finding, pod, message);
         return true;
     }
-    return false;
-}
-
-/* For when there is no Event that says so. */
-static bool check_volume_sources(struct inquiry *inquiry, const cJSON *pod)
-{
-    static const char *const sources[][3] = {{"configMap", "name", "ConfigMap"},
-                                             {"secret", "secretName", "Secret"}};
-    const cJSON *volume;
-    cJSON_ArrayForEach (volume, json_path(pod, "spec.volumes"))
-        for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
-            const cJSON *source = json_get(volume, sources[i][0]);
-            const char *name = json_str_or(source, sources[i][1], "");
-            bool missing = false;
-            if (!json_bool(source, "optional", false))
-                inquiry_get(inquiry, sources[i][2], namespace_of(pod), name, &missing);
-            if (missing) {
-                report_missing_source(inquiry, pod, sources[i][2], name);
-                return true;
-            }
-        }
     return false;
 }
 
@@ -177,6 +157,7 @@ static bool check_readiness_gates(struct inquiry *inquiry, const cJSON *pod)
             continue;
         cJSON *finding = report(inquiry, pod, STUCK, NULL, SAY("readiness-gate", ARG(type, type)));
         confirm_part(finding, pod, gate);
+        set_waits_for(finding, type);
         fix_template(inquiry, finding, pod, gate, "", NULL);
         return true;
     }
@@ -225,8 +206,7 @@ void examine_pod(struct inquiry *inquiry, const cJSON *pod)
         check_eviction(inquiry, pod);
     } else if (!condition_is(pod, "ContainersReady", "True") && !is_partly_finished(pod)) {
         if (!check_memory_unit(inquiry, pod) && !examine_claims_of_pod(inquiry, pod) &&
-            !check_setup(inquiry, pod) && !check_volume_sources(inquiry, pod) &&
-            !check_post_start(inquiry, pod))
+            !check_setup(inquiry, pod) && !check_post_start(inquiry, pod))
             report_starting(inquiry, pod);
     } else if (!check_readiness_gates(inquiry, pod) && !check_eviction(inquiry, pod)) {
         check_resize(inquiry, pod);

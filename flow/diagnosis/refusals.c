@@ -38,30 +38,6 @@ static bool check_limit_range_default(struct inquiry *inquiry, const cJSON *obje
     return true;
 }
 
-static void examine_webhook(struct inquiry *inquiry, cJSON *finding, const char *message)
-{
-    static const char *const types[] = {"mutatingwebhookconfigurations",
-                                        "validatingwebhookconfigurations"};
-    const char *quote = strchr(strstr(message, "failed calling webhook"), '"');
-    cleanup_free char *name = quote ? mem_strndup(quote + 1, strcspn(quote + 1, "\"")) : NULL;
-    const cJSON *configuration;
-    for (size_t i = 0; name && i < ARRAY_LEN(types); i++)
-        cJSON_ArrayForEach (configuration, inquiry_list(inquiry, types[i], NULL, NULL)) {
-            const cJSON *webhook = find_named(json_get(configuration, "webhooks"), name);
-            if (!webhook)
-                continue;
-            add_detail(finding, SAY("webhook-down/configuration", ARG(kind, kind_of(configuration)),
-                                    ARG(name, name_of(configuration))));
-            const char *namespace = json_str_or(webhook, "clientConfig.service.namespace", "");
-            const char *service = json_str_or(webhook, "clientConfig.service.name", "");
-            bool missing;
-            examine(inquiry, inquiry_get(inquiry, "services", namespace, service, &missing));
-            if (missing)
-                add_detail(finding, SAY("webhook-down/no-service", ARG(namespace, namespace),
-                                        ARG(service, service)));
-        }
-}
-
 void report_refusal(struct inquiry *inquiry, const cJSON *object, const struct phrase *what,
                     const char *message)
 {
@@ -75,8 +51,9 @@ void report_refusal(struct inquiry *inquiry, const cJSON *object, const struct p
         return;
     cJSON *finding =
         report(inquiry, object, STUCK, "apiserver", SAY(refusal->cause, ARG(action, what)));
-    cleanup_json cJSON *answer = cJSON_CreateString(message);
-    confirm_observed(finding, "apiserver", answer);
+    if (finding)
+        json_set_str(finding, "refusal", message);
+    confirm_observed(finding, "apiserver", json_get(finding, "refusal"));
     if (field_is(finding, "cause", "quota"))
         set_subject(finding, "ResourceQuota", NULL);
     if (refusal->field)
@@ -84,8 +61,6 @@ void report_refusal(struct inquiry *inquiry, const cJSON *object, const struct p
                      refusal->field, NULL);
     add_detail(finding, QUOTE(message));
     explain_blocked_rollout(inquiry, finding, object, message);
-    if (same_text(refusal->cause, "webhook-down"))
-        examine_webhook(inquiry, finding, message);
     if (same_text(refusal->cause, "namespace-terminating"))
         examine(inquiry, inquiry_get(inquiry, "namespaces", NULL, namespace_of(object), NULL));
 }

@@ -3,6 +3,16 @@
 
 enum { FINDINGS_MAX = 500, NOTES_MAX = 10 };
 
+/* With its namespace, unless that is where the walk began. The caller frees it. */
+static char *title_of(const struct inquiry *inquiry, const cJSON *object)
+{
+    const cJSON *first = inquiry->depth ? inquiry->chain[0].object : object;
+    const char *home = field_is(first, "kind", "Namespace") ? name_of(first) : namespace_of(first),
+               *namespace = same_text(namespace_of(object), home) ? "" : namespace_of(object);
+    return mem_printf("%s %s%s%s", kind_of(object), namespace, *namespace ? "/" : "",
+                      name_of(object));
+}
+
 static cJSON *new_finding(const struct inquiry *inquiry, const cJSON *object, enum urgency urgency,
                           const struct phrase *symptom)
 {
@@ -16,13 +26,14 @@ static cJSON *new_finding(const struct inquiry *inquiry, const cJSON *object, en
         json_set_bool(finding, "intended", true);
     json_set(finding, "object", reference_to(object));
     json_set_int(finding, "count", 1);
+    cleanup_free char *title = title_of(inquiry, object);
+    json_set_str(finding, "title", title);
     cJSON *chain = json_ensure_array(finding, "chain");
-    for (int i = 0; i < inquiry->depth; i++) {
-        cleanup_free char *link =
-            mem_printf("%s %s", kind_of(inquiry->chain[i]), name_of(inquiry->chain[i]));
+    for (const struct visit *at = inquiry->chain; at < inquiry->chain + inquiry->depth; at++) {
+        cleanup_free char *link = title_of(inquiry, at->object);
         json_append_str(chain, link);
-        if (field_is(inquiry->chain[i], "kind", "CronJob"))
-            json_set_str(finding, "cronJob", name_of(inquiry->chain[i]));
+        if (field_is(at->object, "kind", "CronJob"))
+            json_set_str(finding, "cronJob", name_of(at->object));
     }
     json_set(finding, "symptom", phrase_json(symptom));
     advise(finding, symptom);
@@ -38,7 +49,8 @@ cJSON *report(struct inquiry *inquiry, const cJSON *object, enum urgency urgency
     inquiry->has_doubt |= urgency == HINT;
     cleanup_json cJSON *data = phrase_json(symptom);
     cleanup_buf struct buf key = {0};
-    buf_printf(&key, "%d %s %s %s ", urgency == HINT, namespace_of(object), kind_of(object),
+    buf_printf(&key, "%d %s %s %s %s ", urgency == HINT, namespace_of(object),
+               json_str_or(object, "apiVersion", ""), kind_of(object),
                json_str_or(first_at(object, "metadata.ownerReferences"), "uid", name_of(object)));
     json_print(data, &key);
     cJSON *finding = strmap_get(&inquiry->folded, key.data);
@@ -62,6 +74,11 @@ cJSON *report(struct inquiry *inquiry, const cJSON *object, enum urgency urgency
     strmap_put(&inquiry->folded, key.data, finding);
     if (urgency == STUCK)
         inquiry->last_stuck = finding;
+    struct visit *visit = inquiry->depth ? &inquiry->chain[inquiry->depth - 1] : NULL;
+    if (visit && urgency != HINT && visit->count < VISIT_FINDINGS_MAX) {
+        visit->found[visit->count].object = object;
+        visit->found[visit->count++].finding = finding;
+    }
     return finding;
 }
 
@@ -69,6 +86,12 @@ void set_cause(cJSON *finding, const char *cause)
 {
     if (finding)
         json_set_str(finding, "cause", cause);
+}
+
+void set_waits_for(cJSON *finding, const char *name)
+{
+    if (finding)
+        json_set_str(finding, "waitsFor", name);
 }
 
 void set_subject(cJSON *finding, const char *kind, const char *name)
@@ -99,7 +122,8 @@ void drop_advice(cJSON *finding)
 
 void mark_consequence(cJSON *finding, cJSON *cause)
 {
-    if (!finding || !cause || finding == cause || json_get(cause, "followsFrom"))
+    if (!finding || !cause || finding == cause || json_get(cause, "followsFrom") ||
+        json_get(finding, "followsFrom"))
         return;
     json_set(finding, "followsFrom", json_dup(json_get(cause, "object")));
     cJSON_AddItemToArray(json_ensure_array(cause, "affects"),
@@ -116,6 +140,11 @@ void add_doubt(struct inquiry *inquiry, const struct phrase *phrase)
 {
     add_note(inquiry, phrase);
     inquiry->has_doubt = true;
+}
+
+bool is_unasked(const struct inquiry *inquiry)
+{
+    return inquiry->depth == 2 && field_is(inquiry->chain[0].object, "kind", "Namespace");
 }
 
 bool is_first_time(struct inquiry *inquiry, const char *format, ...)

@@ -126,32 +126,25 @@ static bool check_class(struct inquiry *inquiry, const cJSON *ingress, const cJS
 
 static bool check_bundled_controller(struct inquiry *inquiry, const cJSON *ingress)
 {
-    bool missing;
-    const cJSON *deployment = inquiry_get(inquiry, "deployments.apps", "ingress-nginx",
-                                          "ingress-nginx-controller", &missing);
+    const cJSON *deployment =
+        inquiry_get(inquiry, "deployments.apps", "ingress-nginx", "ingress-nginx-controller", NULL);
     const cJSON *pods =
                     inquiry_pods(inquiry, "ingress-nginx", json_path(deployment, "spec.selector")),
                 *pod;
     int ready = 0;
     cJSON_ArrayForEach (pod, pods)
         ready += condition_is(pod, "Ready", "True") && !is_being_deleted(pod);
-    bool has_address = json_path(ingress, "status.loadBalancer.ingress") != NULL;
-    if (!(pods && !ready) && !(missing && !has_address) &&
-        !is_silent_everywhere(inquiry, "ingress-controller"))
+    if (!pods || (ready && !is_silent_everywhere(inquiry, "ingress-controller")))
         return false;
     cJSON *finding =
         report(inquiry, ingress, STUCK, "ingress-controller", SAY("component-down/ingress"));
-    if (pods && !ready)
+    if (!ready)
         confirm_field(finding, deployment, "status.readyReplicas");
     if (json_int(deployment, "spec.replicas", 1) == 0) {
         advise(finding, SAY("ingress-controller/scale"));
         fix_set(finding, deployment, deployment, "spec.replicas", json_create_number(1));
-    } else if (missing) {
-        advise(finding, SAY("ingress-controller/missing"));
-    } else {
-        advise(finding, SAY("ingress-controller/examine"));
-        examine(inquiry, deployment);
     }
+    examine(inquiry, deployment);
     return true;
 }
 
@@ -175,10 +168,12 @@ static void check_controller(struct inquiry *inquiry, const cJSON *ingress)
             report(inquiry, ingress, STUCK, "ingress-controller",
                    SAY("ingress-rejected", ARG(message, json_str_or(warning, "message", "")))),
             warning);
-    else if (!json_path(ingress, "status.loadBalancer.ingress"))
-        cite_part(report(inquiry, ingress, age < ADDRESS_PATIENCE_SECONDS ? WORKING : STUCK,
-                         "ingress-controller", SAY("no-address")),
-                  ingress, json_get(ingress, "status"));
+    else if (!json_path(ingress, "status.loadBalancer.ingress")) {
+        cJSON *finding = report(inquiry, ingress, age < ADDRESS_PATIENCE_SECONDS ? WORKING : STUCK,
+                                "ingress-controller", SAY("no-address"));
+        cite_part(finding, ingress, json_get(ingress, "status"));
+        set_waits_for(finding, json_str(class, "spec.controller"));
+    }
 }
 
 void examine_ingress(struct inquiry *inquiry, const cJSON *ingress)
@@ -236,7 +231,7 @@ static bool has_backend_of_interest(struct inquiry *inquiry, const cJSON *route)
     return found;
 }
 
-void examine_routes_to(struct inquiry *inquiry, const cJSON *service)
+void follow_routes(struct inquiry *inquiry, const cJSON *service)
 {
     static const char *const types[] = {"ingresses.networking.k8s.io",
                                         "httproutes.gateway.networking.k8s.io"};

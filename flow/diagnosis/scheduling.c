@@ -4,7 +4,7 @@
 #include "common/api/quantity.h"
 #include "flow/diagnosis/examine.h"
 
-static bool check_gates(struct inquiry *inquiry, const cJSON *pod)
+static void check_gates(struct inquiry *inquiry, const cJSON *pod)
 {
     cleanup_buf struct buf names = {0};
     const cJSON *gate;
@@ -15,14 +15,13 @@ static bool check_gates(struct inquiry *inquiry, const cJSON *pod)
                                 SAY("scheduling-gate", ARG(gates, names.data)));
         confirm_field(finding, pod, "spec.schedulingGates");
         fix_name(finding, pod, "spec.schedulingGates");
+        set_waits_for(finding, names.data);
     }
-    return names.len != 0;
 }
 
 /* The scheduler says nothing about a pod while one of its ResourceClaims is missing. */
-static bool check_device_claims(struct inquiry *inquiry, const cJSON *pod)
+static void check_device_claims(struct inquiry *inquiry, const cJSON *pod)
 {
-    size_t before = inquiry->reported;
     const cJSON *wanted, *status;
     cJSON_ArrayForEach (wanted, json_path(pod, "spec.resourceClaims")) {
         cJSON_ArrayForEach (status, json_path(pod, "status.resourceClaimStatuses"))
@@ -50,7 +49,6 @@ static bool check_device_claims(struct inquiry *inquiry, const cJSON *pod)
                            json_str_or(refusal, "message", ""));
         }
     }
-    return inquiry->reported > before;
 }
 
 /* The reasons by node of the scheduler's last attempt, if the collector has them. */
@@ -186,6 +184,7 @@ static void report_other_scheduler(struct inquiry *inquiry, const cJSON *pod, co
                             SAY("unknown-scheduler", ARG(name, name)));
     set_cause(finding, is_late ? "unknown-scheduler" : "pending");
     cite_part(finding, pod, json_path(pod, "spec.schedulerName"));
+    set_waits_for(finding, name);
     fix_template(inquiry, finding, pod, pod, "spec.schedulerName", NULL);
 }
 
@@ -195,9 +194,19 @@ void examine_unscheduled_pod(struct inquiry *inquiry, const cJSON *pod)
     const char *scheduler = json_str_or(pod, "spec.schedulerName", "default-scheduler");
     bool is_default = same_text(scheduler, "default-scheduler");
     int64_t waited = inquiry_age_of_spec(inquiry, pod);
-    if (check_gates(inquiry, pod) || examine_claims_of_pod(inquiry, pod) ||
-        check_device_claims(inquiry, pod))
+    check_gates(inquiry, pod);
+    examine_claims_of_pod(inquiry, pod);
+    check_device_claims(inquiry, pod);
+    if (has_reported(inquiry)) {
+        /* The scheduler has not come to look at the nodes. */
+        cJSON *finding = inquiry->last_stuck && add_node_reasons(inquiry, NULL, pod, NULL)
+                             ? report(inquiry, pod, STUCK, "scheduler", SAY("no-node-fits"))
+                             : NULL;
+        cite_part(finding, pod, attempt);
+        if (finding)
+            add_node_reasons(inquiry, finding, pod, NULL);
         return;
+    }
     if (field_is(attempt, "reason", "Unschedulable,SchedulerError")) {
         if (is_default)
             check_component(inquiry, pod,

@@ -42,48 +42,41 @@ static bool explain_sub_path(const struct container *container, cJSON *finding)
 
 /* Describes a ConfigMap, Secret or key that the container refers to and runs without. With `log`,
  * only one that the log seems to be about. Returns NULL if there is none. */
-static cJSON *find_absent_source(const struct container *container, const char *log)
+static cJSON *find_absent_source(const struct container *container, const char *log,
+                                 const cJSON **field)
 {
-    static const char *const places[][3] = {{"envFrom", "configMapRef", "ConfigMap"},
-                                            {"envFrom", "secretRef", "Secret"},
-                                            {"env", "valueFrom.configMapKeyRef", "ConfigMap"},
-                                            {"env", "valueFrom.secretKeyRef", "Secret"},
-                                            {"volumeMounts", "configMap", "ConfigMap"},
-                                            {"volumeMounts", "secret", "Secret"}};
+    static const char *const lists[] = {"envFrom", "env", "volumeMounts"};
     const cJSON *item;
-    for (size_t i = 0; i < ARRAY_LEN(places); i++)
-        cJSON_ArrayForEach (item, json_get(container->spec, places[i][0])) {
-            const cJSON *reference =
-                json_path(json_get(item, "mountPath") ? container_volume(container, item) : item,
-                          places[i][1]);
-            const char *kind = places[i][2],
-                       *name = json_str_or(reference, "name", json_str(reference, "secretName")),
-                       *key = json_str(reference, "key");
-            const char *word = json_str_or(item, "mountPath", json_str(item, "name"));
-            if (!name ||
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        cJSON_ArrayForEach (item, json_get(container->spec, lists[i])) {
+            struct reference source = container_source_of(container, item);
+            const char *word = json_str_or(item, "mountPath", json_str(item, "name")),
+                       *key = json_str(source.parent, "key");
+            if (!source.kind ||
                 (log && !(word ? has_word(log, word)
                                : pattern_occurs(log, "not set|unset|required|missing|undefined"))))
                 continue;
-
             bool missing;
-            inquiry_get(container->inquiry, kind, namespace_of(container->pod), name, &missing);
-            cleanup_json cJSON *keys = key ? container_source_keys(container, kind, name) : NULL;
+            reference_get(container->inquiry, &source, &missing);
+            cleanup_json cJSON *keys =
+                key ? container_source_keys(container, source.kind->name, source.name) : NULL;
+            *field = missing ? source.field : json_get(source.parent, "key");
             if (missing || (keys && !json_get(keys, key)))
-                return phrase_json(SAY("optional-source", ARG(kind, kind), ARG(name, name),
-                                       ARG(key, missing ? NULL : key),
-                                       ARG(optional, json_get(reference, "optional"))));
+                return phrase_json(SAY("optional-source", ARG(kind, source.kind->name),
+                                       ARG(name, source.name), ARG(key, missing ? NULL : key),
+                                       ARG(optional, json_get(source.parent, "optional"))));
         }
     return NULL;
 }
 
 bool explain_settings(const struct container *container, cJSON *finding, const char *log)
 {
-    cleanup_json cJSON *absent = find_absent_source(container, log);
+    const cJSON *field;
+    cleanup_json cJSON *absent = find_absent_source(container, log, &field);
     if (!absent)
         return explain_sub_path(container, finding);
     explain(finding, SAY("optional-source/needed", ARG(absent, absent)));
-    fix_reference(container->inquiry, finding, container->pod,
-                  json_str_or(absent, "arguments.key", json_str(absent, "arguments.name")));
+    fix_part(container, finding, field, "", NULL);
     return true;
 }
 
@@ -119,8 +112,8 @@ static bool is_mounted(const cJSON *containers, const char *volume)
 
 void note_unused_settings(const struct container *container)
 {
-    const cJSON *pod = container->pod, *volume;
-    cleanup_json cJSON *absent = find_absent_source(container, NULL);
+    const cJSON *pod = container->pod, *volume, *field;
+    cleanup_json cJSON *absent = find_absent_source(container, NULL, &field);
     if (absent)
         add_doubt(container->inquiry,
                   SAY("optional-source/note", ARG(pod, name_of(pod)), ARG(absent, absent)));

@@ -122,7 +122,6 @@ static bool template_uses_claim(const cJSON *template, const void *claim)
 
 static void examine_consumers(struct inquiry *inquiry, const cJSON *claim)
 {
-    size_t before = inquiry->reported;
     bool has_consumer = false;
     const cJSON *pod;
     cJSON_ArrayForEach (pod, inquiry_list(inquiry, "pods", namespace_of(claim), NULL))
@@ -132,7 +131,7 @@ static void examine_consumers(struct inquiry *inquiry, const cJSON *claim)
         }
     if (!has_consumer)
         examine_workloads(inquiry, namespace_of(claim), template_uses_claim, name_of(claim));
-    if (!has_consumer && inquiry->reported == before)
+    if (!has_consumer && !has_reported(inquiry))
         confirm_field(report(inquiry, claim, AS_CONFIGURED, "scheduler", SAY("first-consumer")),
                       claim, "status.phase");
 }
@@ -140,7 +139,8 @@ static void examine_consumers(struct inquiry *inquiry, const cJSON *claim)
 /* Is the object at hand examined because of a pod? That pod then speaks for itself. */
 static bool is_below_pod(const struct inquiry *inquiry)
 {
-    return inquiry->depth >= 2 && field_is(inquiry->chain[inquiry->depth - 2], "kind", "Pod");
+    return inquiry->depth >= 2 &&
+           field_is(inquiry->chain[inquiry->depth - 2].object, "kind", "Pod");
 }
 
 static void report_provisioning(struct inquiry *inquiry, const cJSON *claim,
@@ -159,9 +159,11 @@ static void report_provisioning(struct inquiry *inquiry, const cJSON *claim,
                        (struct duty){"controller-manager", NULL, SAY("action/bind-volume")},
                        waited);
     } else {
-        cite_event(report(inquiry, claim, waited < PROVISIONER_PATIENCE_SECONDS ? WORKING : STUCK,
-                          NULL, SAY("provisioner", ARG(provisioner, provisioner))),
-                   event);
+        cJSON *finding =
+            report(inquiry, claim, waited < PROVISIONER_PATIENCE_SECONDS ? WORKING : STUCK, NULL,
+                   SAY("provisioner", ARG(provisioner, provisioner)));
+        cite_event(finding, event);
+        set_waits_for(finding, provisioner);
     }
 }
 
@@ -220,6 +222,29 @@ void examine_volume(struct inquiry *inquiry, const cJSON *volume)
         add_note(inquiry, SAY("volume/released"));
 }
 
+/* It is the scheduler that tells such a claim on which node its volume is needed. */
+static void check_unscheduled_claim(struct inquiry *inquiry, const cJSON *pod, const cJSON *claim)
+{
+    if (!json_str(pod, "spec.nodeName") || !field_is(claim, "status.phase", "Pending") ||
+        json_str(claim, "spec.volumeName") ||
+        json_get(json_path(claim, "metadata.annotations"), CLAIM_SELECTED_NODE))
+        return;
+    bool given;
+    const cJSON *class = inquiry_get(inquiry, CLASSES, NULL, volume_class(claim, &given), NULL);
+    if (!field_is(class, "volumeBindingMode", "WaitForFirstConsumer"))
+        return;
+    cJSON *finding = report(inquiry, pod, STUCK, "scheduler",
+                            SAY("unbound-claim/node-name", ARG(claim, name_of(claim))));
+    confirm_field(finding, class, "volumeBindingMode");
+    confirm_field(finding, pod, "spec.nodeName");
+    fix_template(inquiry, finding, pod, pod, "spec.nodeName", cJSON_CreateNull());
+    fix_template(inquiry, finding, pod, pod, "spec.nodeSelector[kubernetes.io/hostname]",
+                 json_dup(json_get(json_path(inquiry_get(inquiry, "nodes", NULL,
+                                                         json_str(pod, "spec.nodeName"), NULL),
+                                             "metadata.labels"),
+                                   "kubernetes.io/hostname")));
+}
+
 bool examine_claims_of_pod(struct inquiry *inquiry, const cJSON *pod)
 {
     size_t before = inquiry->reported;
@@ -251,8 +276,8 @@ bool examine_claims_of_pod(struct inquiry *inquiry, const cJSON *pod)
                 confirm_absent(finding, "PersistentVolumeClaim", namespace_of(pod), name);
             fix_template(inquiry, finding, pod, json_get(volume, "persistentVolumeClaim"),
                          "claimName", NULL);
-        } else
-            examine(inquiry, claim);
+        } else if (!examine(inquiry, claim))
+            check_unscheduled_claim(inquiry, pod, claim);
     }
     return inquiry->reported != before;
 }

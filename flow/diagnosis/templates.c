@@ -61,26 +61,6 @@ void fix_pod(const struct container *container, cJSON *finding, const char *fiel
     fix_part(container, finding, json_get(container->pod, "spec"), field, value);
 }
 
-static const cJSON *find_reference(const cJSON *node, const char *name, bool is_inside)
-{
-    const cJSON *child, *found = NULL;
-    if (cJSON_IsString(node))
-        return is_inside && same_text(node->valuestring, name) ? node : NULL;
-    is_inside |= node && node->string &&
-                 one_of(node->string,
-                        "configMap,configMapRef,configMapKeyRef,secret,secretRef,secretKeyRef");
-    cJSON_ArrayForEach (child, node)
-        found = found ? found : find_reference(child, name, is_inside);
-    return found;
-}
-
-void fix_reference(struct inquiry *inquiry, cJSON *finding, const cJSON *pod, const char *name)
-{
-    if (name)
-        fix_template(inquiry, finding, pod, find_reference(json_get(pod, "spec"), name, false), "",
-                     NULL);
-}
-
 void fix_variable(const struct container *container, cJSON *finding, const char *name,
                   const char *value)
 {

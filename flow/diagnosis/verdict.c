@@ -2,6 +2,7 @@
  * if nothing was left in doubt, and a probe or real requests show that each pod works. Whatever is
  * missing for that is listed as not checked. */
 #include "flow/diagnosis/verdict.h"
+#include "flow/path/trace.h"
 #include "flow/diagnosis/examine.h"
 
 /* A component that is down comes first, because it may be why the rest is not moving. */
@@ -12,7 +13,10 @@ static enum rank rank_of(const cJSON *finding)
     if (!field_is(finding, "state", "stuck"))
         return json_get(finding, "intended") ? INTENDED : PROGRESS;
     return field_is(finding, "cause", "component-down") ? COMPONENT
-           : json_get(finding, "followsFrom") || field_is(finding, "cause", "program-error")
+           : json_get(finding, "followsFrom") ||
+                   field_is(finding, "cause", "program-error,release") ||
+                   /* An operator's Service waits for the pods that the operator creates. */
+                   (field_is(finding, "cause", "selector") && json_path(finding, "fix.managedBy"))
                ? CONSEQUENCE
                : CAUSE;
 }
@@ -36,10 +40,12 @@ static cJSON *finish(const cJSON *finding)
     cJSON *finished = json_dup(finding);
     json_set_str(finished, "certainty", evidence_certainty(finding));
     json_set(finished, "message",
-             phrase_json(SAY("finding", ARG(kind, json_str(finding, "object.kind")),
-                             ARG(name, json_str(finding, "object.name")),
+             phrase_json(SAY("finding", ARG(title, json_str(finding, "title")),
                              ARG(symptom, json_get(finding, "symptom")),
                              ARG(explanation, json_get(finding, "explanation")))));
+    json_remove(finished, "title");
+    json_remove(finished, "refusal");
+    json_remove(finished, "isFailure");
     return finished;
 }
 
@@ -118,11 +124,12 @@ static const char *certainty_of_health(struct inquiry *inquiry)
     cleanup_buf struct buf names = {0};
     bool matters = false;
     STRMAP_EACH (entry, &inquiry->unreadable) {
-        buf_printf(&names, "%s%s", names.len ? ", " : "", entry->key);
+        if (entry->number)
+            list_add(&names, "%s", entry->key);
         matters |=
             one_of(entry->key, "pods,logs,services,ingresses,configmaps,secrets,deployments");
     }
-    if (matters || (names.len && inquiry->reported))
+    if (names.len && (matters || inquiry->findings->child))
         add_note(inquiry, SAY("forbidden", ARG(resources, names.data)));
     return inquiry->is_blind || inquiry->api_is_failing ? "unknown"
            : inquiry->has_doubt || matters || inquiry->untested.count || inquiry->has_idle_route

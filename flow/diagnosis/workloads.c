@@ -59,26 +59,30 @@ static bool failed_recently(struct inquiry *inquiry, const cJSON *pod)
            RECENT_FAILURE_SECONDS;
 }
 
-/* Returns how many of the owner's pods are neither finished nor being deleted; -1 if unknown. */
-static int64_t examine_pods_of(struct inquiry *inquiry, const cJSON *owner, const cJSON *pods)
-{
-    int64_t active = 0;
-    const cJSON *pod;
-    cJSON_ArrayForEach (pod, pods) {
-        if (!is_owned_by(pod, owner))
-            continue;
-        active += !pod_has_ended(pod) && !is_being_deleted(pod);
-        if (!pod_has_ended(pod) || is_being_deleted(pod) || failed_recently(inquiry, pod))
-            examine(inquiry, pod);
-    }
-    return pods ? active : -1;
-}
-
 static const cJSON *pods_of(struct inquiry *inquiry, const cJSON *workload)
 {
     if (field_is(workload, "kind", "ReplicationController"))
         return inquiry_list(inquiry, "pods", namespace_of(workload), NULL);
     return inquiry_pods(inquiry, namespace_of(workload), json_path(workload, "spec.selector"));
+}
+
+void follow_own_pods(struct inquiry *inquiry, const cJSON *workload)
+{
+    const cJSON *pod;
+    cJSON_ArrayForEach (pod, pods_of(inquiry, workload))
+        if (is_owned_by(pod, workload) &&
+            (!pod_has_ended(pod) || is_being_deleted(pod) || failed_recently(inquiry, pod)))
+            examine(inquiry, pod);
+}
+
+/* Those that are neither finished nor being deleted. field: for when pods cannot be listed. */
+static int64_t count_pods(struct inquiry *inquiry, const cJSON *workload, const char *field)
+{
+    const cJSON *pod, *pods = pods_of(inquiry, workload);
+    int64_t active = 0;
+    cJSON_ArrayForEach (pod, pods)
+        active += is_owned_by(pod, workload) && !pod_has_ended(pod) && !is_being_deleted(pod);
+    return pods ? active : json_int(workload, field, 0);
 }
 
 /* For when no pod has anything to say, or the user may not list pods. */
@@ -103,11 +107,8 @@ static void report_progress(struct inquiry *inquiry, const cJSON *workload, int6
 
 void examine_replica_set(struct inquiry *inquiry, const cJSON *set)
 {
-    size_t before = inquiry->reported;
     int64_t wanted = json_int(set, "spec.replicas", 1);
-    int64_t active = examine_pods_of(inquiry, set, pods_of(inquiry, set));
-    if (active < 0)
-        active = json_int(set, "status.replicas", 0);
+    int64_t active = count_pods(inquiry, set, "status.replicas");
     const cJSON *refusal =
         active > wanted
             ? inquiry_event(inquiry, set, (struct event_filter){.reasons = "FailedDelete"})
@@ -119,7 +120,7 @@ void examine_replica_set(struct inquiry *inquiry, const cJSON *set)
                        json_str_or(refusal, "message", ""));
     else if (active > wanted && !check_observed(inquiry, set))
         report_waiting(inquiry, set, controller_duty(SAY("action/delete-surplus-pods")), 0);
-    else if (inquiry->reported == before)
+    else if (!has_reported(inquiry))
         report_progress(inquiry, set, wanted, active, json_int(set, "status.availableReplicas", 0));
 }
 
@@ -144,29 +145,28 @@ static void check_paused(struct inquiry *inquiry, const cJSON *deployment)
     fix_set(finding, deployment, deployment, "spec.paused", cJSON_CreateFalse());
 }
 
+void follow_replica_sets(struct inquiry *inquiry, const cJSON *deployment)
+{
+    const cJSON *sets = inquiry_list(inquiry, "replicasets.apps", namespace_of(deployment), NULL),
+                *pods = pods_of(inquiry, deployment), *item;
+    cJSON_ArrayForEach (item, (sets ? sets : pods))
+        if (!sets || (is_owned_by(item, deployment) &&
+                      (json_int(item, "spec.replicas", 1) || owns_any(item, pods))))
+            examine(inquiry, item);
+}
+
 void examine_deployment(struct inquiry *inquiry, const cJSON *deployment)
 {
-    size_t before = inquiry->reported;
-    const cJSON *sets = inquiry_list(inquiry, "replicasets.apps", namespace_of(deployment), NULL);
-    const cJSON *pods = pods_of(inquiry, deployment), *set;
     const cJSON *progress = condition_of(deployment, "Progressing");
     if (field_is(progress, "reason", "ReplicaSetCreateError"))
         report_refusal(inquiry, deployment, SAY("action/create-replicaset"),
                        json_str_or(progress, "message", ""));
     else if (!check_observed(inquiry, deployment) && json_bool(deployment, "spec.paused", false))
         check_paused(inquiry, deployment);
-    cJSON_ArrayForEach (set, sets)
-        if (is_owned_by(set, deployment) &&
-            (json_int(set, "spec.replicas", 1) || owns_any(set, pods)))
-            examine(inquiry, set);
-
-    const cJSON *pod;
-    for (pod = !sets && pods ? pods->child : NULL; pod; pod = pod->next)
-        examine(inquiry, pod);
     const char *failure = json_str(condition_of(deployment, "ReplicaFailure"), "message");
-    if (!sets && failure)
+    if (failure && strmap_has(&inquiry->unreadable, "replicasets"))
         report_refusal(inquiry, deployment, SAY("action/create-pods"), failure);
-    if (inquiry->reported == before)
+    if (!has_reported(inquiry))
         report_progress(inquiry, deployment, json_int(deployment, "spec.replicas", 1),
                         json_int(deployment, "status.updatedReplicas", 0),
                         json_int(deployment, "status.availableReplicas", 0));
@@ -184,7 +184,7 @@ static void check_broken_old_pod(struct inquiry *inquiry, const cJSON *set, cons
             condition_is(pod, "Ready", "True") ||
             json_int(set, "spec.updateStrategy.rollingUpdate.partition", 0))
             continue;
-        cJSON *symptom = strmap_get(&inquiry->causes, json_str(pod, "metadata.uid"));
+        cJSON *symptom = cause_below(inquiry, pod);
         cJSON *finding =
             report(inquiry, set, symptom ? STUCK : WORKING, "controller-manager",
                    SAY("old-pod-blocks-rollout", ARG(pod, name_of(pod)),
@@ -212,11 +212,10 @@ static int64_t check_update_strategy(struct inquiry *inquiry, const cJSON *set, 
 
 void examine_stateful_set(struct inquiry *inquiry, const cJSON *set)
 {
-    size_t before = inquiry->reported;
     const cJSON *pods = pods_of(inquiry, set);
     int64_t wanted = json_int(set, "spec.replicas", 1),
-            active = examine_pods_of(inquiry, set, pods);
-    bool pods_wait = inquiry->reported != before;
+            active = count_pods(inquiry, set, "status.replicas");
+    bool pods_wait = has_reported(inquiry);
     bool missing;
     inquiry_get(inquiry, "services", namespace_of(set), json_str_or(set, "spec.serviceName", ""),
                 &missing);
@@ -224,8 +223,6 @@ void examine_stateful_set(struct inquiry *inquiry, const cJSON *set)
         add_doubt(inquiry, SAY("service-name/missing", ARG(set, name_of(set)),
                                ARG(serviceName, json_str_or(set, "spec.serviceName", ""))));
     bool in_order = !field_is(set, "spec.podManagementPolicy", "Parallel");
-    if (active < 0)
-        active = json_int(set, "status.replicas", 0);
     if (active < wanted && !(pods_wait && in_order) && creation_failure(inquiry, set))
         report_missing_pods(inquiry, set);
     else if (check_observed(inquiry, set))
@@ -234,7 +231,7 @@ void examine_stateful_set(struct inquiry *inquiry, const cJSON *set)
         check_broken_old_pod(inquiry, set, pods);
     else if (active < wanted && !pods_wait)
         report_missing_pods(inquiry, set);
-    if (inquiry->reported != before)
+    if (has_reported(inquiry))
         return;
     int64_t updated = json_int(set, "status.updatedReplicas", 0);
     report_progress(inquiry, set, wanted, check_update_strategy(inquiry, set, wanted, updated),
@@ -254,20 +251,17 @@ static void report_no_node(struct inquiry *inquiry, const cJSON *set)
 
 void examine_daemon_set(struct inquiry *inquiry, const cJSON *set)
 {
-    size_t before = inquiry->reported;
     int64_t wanted = json_int(set, "status.desiredNumberScheduled", 0);
-    int64_t active = examine_pods_of(inquiry, set, pods_of(inquiry, set));
-    if (active < 0)
-        active = json_int(set, "status.currentNumberScheduled", 0);
+    int64_t active = count_pods(inquiry, set, "status.currentNumberScheduled");
     if ((active < wanted || !active) && creation_failure(inquiry, set))
         report_missing_pods(inquiry, set);
     else if (check_observed(inquiry, set))
         return;
     else if (!wanted)
         report_no_node(inquiry, set);
-    else if (active < wanted && inquiry->reported == before)
+    else if (active < wanted && !has_reported(inquiry))
         report_missing_pods(inquiry, set);
-    if (inquiry->reported != before)
+    if (has_reported(inquiry))
         return;
     int64_t updated = json_int(set, "status.updatedNumberScheduled", 0);
     report_progress(inquiry, set, wanted, check_update_strategy(inquiry, set, wanted, updated),

@@ -6,9 +6,10 @@ enum { ITEMS_SHOWN = 12 };
 
 static const struct message *find_message(const cJSON *phrase)
 {
-    static const struct message *const tables[] = {
-        messages_for_causes, messages_for_cluster,   messages_for_containers, messages_for_network,
-        messages_for_paths,  messages_for_summaries, messages_for_workloads};
+    static const struct message *const tables[] = {messages_for_causes,     messages_for_cluster,
+                                                   messages_for_containers, messages_for_network,
+                                                   messages_for_operators,  messages_for_paths,
+                                                   messages_for_summaries,  messages_for_workloads};
     const char *code = json_str(phrase, "code");
     for (size_t i = 0; code && i < ARRAY_LEN(tables); i++)
         for (const struct message *message = tables[i]; message->code; message++)

@@ -13,8 +13,8 @@ struct message {
     const char *code, *text, *advice; /* one of the last two may be NULL */
 };
 extern const struct message messages_for_causes[], messages_for_cluster[],
-    messages_for_containers[], messages_for_network[], messages_for_paths[],
-    messages_for_summaries[], messages_for_workloads[];
+    messages_for_containers[], messages_for_network[], messages_for_operators[],
+    messages_for_paths[], messages_for_summaries[], messages_for_workloads[];
 
 /* value: a phrase as JSON, or an argument of one. Arguments are never read as templates. */
 void catalog_add_text(struct buf *out, const cJSON *value);

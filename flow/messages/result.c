@@ -32,7 +32,7 @@ static bool is_remedy(const cJSON *object, const cJSON *phrase)
         "backend-protocol,file-mode/script,ingress-class/choose,ingress-class/set,loopback,"
         "memory-unit,missing-node,paused,probe-port,probe-port/name,pull-policy,rollout-blocked,"
         "service-port,suspended/parallelism,target-port/loopback,target-port/name,"
-        "target-port/protocol";
+        "target-port/protocol,unbound-claim/node-name,webhook-own-pods";
     return field_is(object, "certainty", "verified") && field_is(phrase, "code", remedies);
 }
 

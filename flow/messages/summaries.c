@@ -54,7 +54,7 @@ const struct message messages_for_summaries[] = {
     {"supplier/security", "the securityContext{own? {own}}{shared? {shared}}", NULL},
     {"supplier/policy", "NetworkPolicy {policy}, which restricts its connections", NULL},
     {"supplier/command", "its command: {line}", NULL},
-    {"finding", "{kind} {name} {symptom}{explanation? {explanation}}", NULL},
+    {"finding", "{title} {symptom}{explanation? {explanation}}", NULL},
     {"checked/status", "the status of the objects", NULL},
     {"unchecked/servers",
      "whether {names} {count=1?does its|do their} work (no HTTP or gRPC readiness probe and no recent request shows it)",
@@ -82,5 +82,6 @@ const struct message messages_for_summaries[] = {
     {"unchecked/route",
      "whether requests through the ingress controller succeed (none has lately; name a URL to send one)",
      NULL},
+    {"object", "{kind} {name}", NULL},
     {0},
 };

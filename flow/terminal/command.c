@@ -178,7 +178,8 @@ static bool show(struct subject *subject, const cJSON *diagnosis, struct error *
         time_sleep_ms(REPORT_DELAY_MS);
     cleanup_error struct error *failure = NULL;
     cleanup_json cJSON *history = read_history(subject, &failure);
-    if (is_gone && !subject->options->watch && !cJSON_GetArraySize(json_get(history, "steps"))) {
+    if (is_gone && !subject->options->watch && !first_at(diagnosis, "findings") &&
+        !first_at(diagnosis, "hints") && !cJSON_GetArraySize(json_get(history, "steps"))) {
         error_set(err, 404, "NotFound", "%s, and nothing is recorded about it",
                   json_str_or(diagnosis, "summary", ""));
         return false;

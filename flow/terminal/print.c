@@ -33,7 +33,10 @@ static void print_affected(struct buf *out, const cJSON *finding, bool with_name
     cleanup_buf struct buf names = {0};
     const cJSON *object;
     cJSON_ArrayForEach (object, json_get(finding, "affects")) {
-        const char *namespace = with_namespace ? json_str_or(object, "namespace", "") : "";
+        bool is_near =
+            json_equal(json_get(object, "namespace"), json_path(finding, "object.namespace"));
+        const char *namespace =
+            with_namespace || !is_near ? json_str_or(object, "namespace", "") : "";
         list_add(&names, "%s %s%s%s", json_str_or(object, "kind", ""), namespace,
                  *namespace ? "/" : "", json_str_or(object, "name", ""));
     }

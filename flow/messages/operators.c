@@ -1,0 +1,41 @@
+/* Custom resources, their controllers, admission webhooks and Helm releases.
+ *
+ * Each entry is a code, its text and its advice; catalog.h describes the templates. */
+#include "flow/messages/catalog.h"
+
+const struct message messages_for_operators[] = {
+    {"said/event", "The {kind}'s last warning is {reason}: {message}", NULL},
+    {"said/condition", "The {kind} reports {type}={status}{reason? ({reason})}: {message}", NULL},
+    {"condition/off", "Its {field} is {value}.", NULL},
+    {"condition/event", "has a recent warning, {reason}: {message}", NULL},
+    {"reference/missing", "The {kind} {name}, which it names in {path}, does not exist.", NULL},
+    {"reference/maker", "{kind} {maker} may be meant to create {name}.", NULL},
+    {"controller", "Its controller seems to be {kind} {namespace}/{name}.", NULL},
+    {"controller/none",
+     "No Deployment or StatefulSet of the cluster was recognized as its controller.", NULL},
+    {"controller/log", "The controller's pod {pod} logs: {line}", NULL},
+    {"controller/lease",
+     "The controller's Lease {lease} is held by {holder}{isOwn?|, which is not one of its pods}, and was last renewed {age} ago.",
+     NULL},
+    {"scaled-to-zero/controller", "is scaled to 0, and seems to be a controller that is needed.",
+     "Scale it up."},
+    {"webhook",
+     "The webhook {webhook} belongs to the {kind} {name}.{hasFailed?| It has to admit the write that this waits for, and has a fault too.}",
+     NULL},
+    {"webhook-down/service",
+     "calls {port?port {port} of }the Service {namespace}/{service}, which {port?has no such port|does not exist}.{isIgnored? With failurePolicy: Ignore, requests pass without it.| The API server refuses every request that it has to admit.}",
+     "{port?Use a port that the Service has.|Correct the name, or install its server. If the webhook is left over from a program that was removed, delete this configuration.}"},
+    {"webhook-ca",
+     "The webhook answers, but {hasBundle?its certificate is not signed by a CA in its caBundle|it has no caBundle, and the API server does not trust its certificate}.",
+     "Put the CA of the server's certificate into caBundle. If a program maintains that field, check that program; if the certificate was replaced, restart the server."},
+    {"webhook-own-pods",
+     "These are the webhook's own pods: it has no server to admit them until one of them runs.",
+     "Exempt the namespace {namespace} from the webhook, which then checks nothing there."},
+    {"release",
+     "records revision {revision} of the Helm release {release} as {status} ({age} ago).",
+     "{status=failed?`helm -n {namespace} history {release}` has Helm's reason.|{waits?Helm may still be waiting.|Nothing in the release is waiting. If Helm is no longer running, it refuses further upgrades until the release is rolled back or uninstalled.}}"},
+    {"release/pod",
+     "{hook?It is a {hook} hook of|It belongs to} the Helm release {release}, which {hasFailed?has failed|is not finished}.{hook?| With --wait, Helm runs post-install and post-upgrade hooks only after this pod is ready.}",
+     NULL},
+    {0},
+};
