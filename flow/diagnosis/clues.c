@@ -2,6 +2,7 @@
  * that bears it out: a rule that only rewords the error adds a guess and no knowledge. They are
  * tried from the most specific to the most general. The log line counts among the evidence, so such
  * a cause is never more than likely. */
+#include <signal.h>
 #include "flow/diagnosis/targets.h"
 #include "flow/path/sockets.h"
 
@@ -20,6 +21,40 @@ static bool explain_port(const struct container *container, cJSON *finding, cons
     return true;
 }
 
+/* An emptyDir hides the image's files and is lost with the pod, which suits only scratch files. */
+static bool explain_read_only_root(const struct container *container, cJSON *finding,
+                                   const char *log)
+{
+    const cJSON *setting = container_security(container, "readOnlyRootFilesystem");
+    cleanup_free char *line = pattern_find(log, "^.*(?:read-only file ?system|EROFS).*"),
+                      *path =
+                          line ? pattern_find(line, "(?<![\\w:/.])/(?!(?:proc|sys)/)[\\w./@-]*\\w")
+                               : NULL;
+    if (!cJSON_IsTrue(setting) || !path || container_mount_at(container, path))
+        return false;
+    cleanup_free char *scratch =
+        pattern_find(path, "^(/tmp|/var/tmp|/run|/var/run|/var/cache/[^/]+(?=/))(?:/|$)");
+    explain(finding, SAY("read-only/root", ARG(path, path), ARG(scratch, scratch)));
+    confirm_part(finding, container->pod, setting);
+    if (scratch)
+        fix_by_empty_dir(container, finding, scratch, NULL);
+    return true;
+}
+
+/* A write to a mapped file on a full tmpfs raises SIGBUS. */
+static bool explain_shared_memory(const struct container *container, cJSON *finding,
+                                  const char *log)
+{
+    if (container_mount_at(container, "/dev/shm") ||
+        (json_int(finding, "symptom.arguments.code", 0) != 128 + SIGBUS &&
+         !(pattern_occurs(log, "no space left|ENOSPC") &&
+           pattern_occurs(log, "/dev/shm|shared memory"))))
+        return false;
+    explain(finding, SAY("volume-full/shared-memory"));
+    fix_by_empty_dir(container, finding, "/dev/shm", "Memory");
+    return true;
+}
+
 static bool explain_runtime_log(const struct container *container, cJSON *finding, const char *log)
 {
     if (!text_after(log, RUNTIME_LOG))
@@ -34,8 +69,9 @@ bool explain_by_spec(const struct container *container, cJSON *finding,
                      const struct logged_error *error)
 {
     static bool (*const explainers[])(const struct container *, cJSON *, const char *) = {
-        explain_runtime_log, explain_command, explain_token, explain_port,  explain_settings,
-        explain_variables,   explain_limits,  explain_lock,  explain_files, explain_arguments};
+        explain_runtime_log, explain_command,   explain_token,         explain_port,
+        explain_settings,    explain_variables, explain_shared_memory, explain_read_only_root,
+    };
     for (size_t i = 0; i < ARRAY_LEN(explainers); i++) {
         if (!explainers[i](container, finding, error->passage))
             continue;

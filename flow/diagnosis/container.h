@@ -61,11 +61,6 @@ void fix_part(const struct container *container, cJSON *finding, const cJSON *pa
 void fix_container(const struct container *container, cJSON *finding, const char *field,
                    cJSON *value);
 void fix_pod(const struct container *container, cJSON *finding, const char *field, cJSON *value);
-/* Names `args`, or `command` if there are none. */
-void fix_command_line(const struct container *container, cJSON *finding);
-/* Changes the variable where it is defined. value may be NULL. */
-void fix_variable(const struct container *container, cJSON *finding, const char *name,
-                  const char *value);
 /* medium may be NULL. */
 void fix_by_empty_dir(const struct container *container, cJSON *finding, const char *directory,
                       const char *medium);
@@ -79,17 +74,12 @@ void report_start_error(const struct container *container, const char *message);
 bool explain_command(const struct container *container, cJSON *finding, const char *error);
 void report_pull(const struct container *container, const cJSON *waiting);
 
-/* --- files.c, clues.c, dependencies.c, access.c. `log` is the passage of one error, or "". --- */
-bool explain_files(const struct container *container, cJSON *finding, const char *log);
+/* --- clues.c, dependencies.c, access.c. `log` is the passage of one error, or "". --- */
 bool explain_dependency(const struct container *container, cJSON *finding, const char *log);
 bool explain_token(const struct container *container, cJSON *finding, const char *log);
 bool explain_access(const struct container *container, cJSON *finding, const char *log);
-/* variables.c, commands.c, limits.c, shared_files.c */
+/* variables.c */
 bool explain_variables(const struct container *container, cJSON *finding, const char *log);
-bool explain_arguments(const struct container *container, cJSON *finding, const char *log);
-bool explain_limits(const struct container *container, cJSON *finding, const char *log);
-bool explain_lock(const struct container *container, cJSON *finding, const char *log);
-bool explain_unshared(const struct container *container, cJSON *finding, const char *path);
 /* Tries all of these, and what else a log may show. */
 bool explain_by_log(const struct container *container, cJSON *finding,
                     const struct logged_error *error);
@@ -107,14 +97,10 @@ bool check_stale_configuration(const struct container *container);
 /* Does the container's own command create what the probe asks for? */
 bool probe_awaits_command(const struct container *container, const cJSON *probe);
 
-/* --- settings.c, variables.c, limits.c, init_containers.c --- */
+/* --- settings.c, variables.c --- */
 
-void advise_sub_path(const struct container *container, cJSON *finding, const cJSON *mount);
 /* Mistakes that the spec shows by itself. */
 bool explain_settings(const struct container *container, cJSON *finding, const char *log);
 bool explain_variable_order(const struct container *container, cJSON *finding);
 /* Adds notes about settings that have no effect, which may be intended. */
 void note_unused_settings(const struct container *container);
-void explain_memory_use(const struct container *container, cJSON *finding);
-/* For an init container that has run for a while: why it will never finish. */
-bool explain_endless_init(const struct container *container, cJSON *finding);

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include "common/base/timefmt.h"
 #include "flow/diagnosis/leads.h"
+#include "flow/path/sockets.h"
 #include "flow/diagnosis/targets.h"
 
 enum {
@@ -36,9 +37,8 @@ static void promote_if_explained(const struct container *container, cJSON *findi
                                     "starting up|loading|no such file|not exist|\\b(404|503)\\b");
     if (uptime <= PATIENCE_SECONDS || field_is(finding, "reason", "dependency-starting") ||
         !(persists || evidence_confirms(finding) ||
-          field_is(
-              finding, "reason",
-              "host-name,external-name,missing-program,unexpanded-variable,probe-command,probe-host,volume-locked")))
+          field_is(finding, "reason",
+                   "host-name,external-name,unexpanded-variable,probe-command,probe-host")))
         return;
     json_set_str(finding, "state", "stuck");
     if (!json_get(finding, "followsFrom"))
@@ -263,7 +263,10 @@ static cJSON *report_out_of_memory(const struct container *container, enum urgen
                                 ARG(container, container->name), ARG(limit, limit)));
     fix_container(container, finding,
                   limit ? "resources.limits.memory" : "resources.requests.memory", NULL);
-    explain_memory_use(container, finding);
+    if (limit &&
+        json_get(json_path(container->pod, "metadata.annotations"), "kubernetes.io/limit-ranger"))
+        add_detail(finding, SAY("out-of-memory/default-limit"));
+    add_suppliers(container, finding, "max old space heap size memory xmx", true);
     return finding;
 }
 
@@ -352,6 +355,17 @@ static bool check_restarts(const struct container *container, int64_t uptime)
     return true;
 }
 
+/* An open port may also be an earlier sidecar's. */
+static bool is_serving(const struct container *container)
+{
+    const cJSON *other;
+    cJSON_ArrayForEach (other, json_path(container->pod, "spec.initContainers"))
+        if (field_is(other, "restartPolicy", "Always"))
+            return false;
+    cleanup_json cJSON *sockets = sockets_read(&container->inquiry->reader, container->pod);
+    return sockets_first_port(sockets) != 0;
+}
+
 static bool check_running(const struct container *container)
 {
     int64_t uptime = inquiry_age(container->inquiry, container->status, "state.running.startedAt");
@@ -360,15 +374,22 @@ static bool check_running(const struct container *container)
     if (!container->runs_to_completion)
         return check_probes(container, uptime) || check_stale_configuration(container) ||
                check_needs(container);
-    bool is_endless = uptime > WARM_UP_SECONDS && explain_endless_init(container, NULL);
+    bool serves = uptime > WARM_UP_SECONDS && is_serving(container),
+         is_endless =
+             serves || (uptime > WARM_UP_SECONDS && container_seems_endless(container->spec));
     char running[TIME_TEXT_MAX];
     cJSON *finding = report(container->inquiry, container->pod,
                             is_endless || uptime > SLOW_INIT_SECONDS ? STUCK : WORKING, "kubelet",
                             SAY("init-container", ARG(container, container->name)));
     add_detail(finding, SAY("init-container/age", ARG(age, time_human_duration(uptime, running))));
-    if (is_endless)
-        explain_endless_init(container, finding);
+    if (is_endless) {
+        explain(finding, SAY("sidecar/init", ARG(serves, serves)));
+        fix_container(container, finding, "restartPolicy", cJSON_CreateString("Always"));
+    }
     look_into(container, finding, NULL, false);
+    cleanup_free char *command = container_command(container);
+    if (uptime > WARM_UP_SECONDS && field_is(finding, "state", "working"))
+        add_suppliers(container, finding, command, false);
     return true;
 }
 

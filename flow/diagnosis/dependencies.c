@@ -33,25 +33,6 @@ static void weigh_need(const struct need *need)
         assume(need->finding, "address-is-needed");
 }
 
-/* Names the place in which the address is configured. */
-static void fix_address(const struct need *need)
-{
-    const cJSON *source = json_path(need->target, "source.arguments"),
-                *map = container_config_map(need->container, json_str(source, "map"));
-    cleanup_free char *variable =
-        source ? mem_strdup(json_str(source, "variable"))
-               : variable_naming(need->container, field_is(need->finding, "reason", "localhost")
-                                                      ? "localhost"
-                                                      : need->host);
-    if (variable)
-        fix_variable(need->container, need->finding, variable, NULL);
-    else if (field_is(need->target, "source.code", "source/command"))
-        fix_command_line(need->container, need->finding);
-    else
-        fix_set(need->finding, map,
-                json_get(json_get(map, "data"), json_str_or(source, "file", "")), "", NULL);
-}
-
 static bool explain_localhost(const struct need *need)
 {
     struct inquiry *inquiry = need->container->inquiry;
@@ -126,19 +107,6 @@ static bool explain_name(const struct need *need)
     advise(need->finding, QUOTE(mistake));
     if (field_is(mistake, "code", "host-name/alias"))
         fix_pod(need->container, need->finding, "hostAliases", NULL);
-    return true;
-}
-
-/* nginx's `resolver` and DNS libraries ask for a name as it is, without the pod's search domains.
- */
-static bool explain_own_resolver(const struct need *need, const cJSON *service)
-{
-    if (!service || !json_get(need->target, "logged") || strstr(need->host, ".svc.") ||
-        !pattern_occurs(need->error, "could not be resolved|query\\w+ E"))
-        return false;
-    explain(need->finding,
-            SAY("host-name/search", ARG(connects, need->connects), ARG(service, name_of(service)),
-                ARG(namespace, namespace_of(service))));
     return true;
 }
 
@@ -217,33 +185,21 @@ static void explain_backend(const struct need *need, const cJSON *service, const
 }
 
 /* For the name of one pod of a StatefulSet, such as db-1.db, that does not resolve. */
-static void advise_on_peer(const struct need *need)
+static void examine_peer(const struct need *need)
 {
     struct inquiry *inquiry = need->container->inquiry;
     const cJSON *pod = need->container->pod, *set = top_owner(inquiry, pod);
     cleanup_free char *name = mem_strndup(need->host, strcspn(need->host, "."));
     const cJSON *peer = inquiry_get(inquiry, "pods", namespace_of(pod), name, NULL);
-    const char *ordinal =
-        field_is(set, "kind", "StatefulSet") ? text_after(name, name_of(set)) : NULL;
     if (condition_is(peer, "Ready", "True") || json_get(need->finding, "fix"))
         return;
-    if (ordinal && *ordinal == '-' &&
-        strtol(ordinal + 1, NULL, 10) >= json_int(set, "spec.replicas", 1)) {
-        advise(need->finding, SAY("peer/too-few", ARG(name, name)));
-        fix_name(need->finding, set, "spec.replicas");
-    } else if (ordinal && !condition_is(pod, "Ready", "True")) {
-        advise(need->finding, SAY("peer/in-order"));
-        const cJSON *service = inquiry_get(inquiry, "services", namespace_of(set),
-                                           json_str_or(set, "spec.serviceName", ""), NULL);
-        if (!field_is(set, "spec.podManagementPolicy", "Parallel"))
-            fix_name(need->finding, set, "spec.podManagementPolicy");
-        else if (!json_bool(service, "spec.publishNotReadyAddresses", false))
-            fix_set(need->finding, service, service, "spec.publishNotReadyAddresses",
-                    cJSON_CreateTrue());
+    if (field_is(set, "kind", "StatefulSet") && text_after(name, name_of(set))) {
+        add_detail(need->finding, SAY("peer/own-set", ARG(peer, name),
+                                      ARG(replicas, json_int(set, "spec.replicas", 1)),
+                                      ARG(policy, json_str(set, "spec.podManagementPolicy"))));
     } else if (examine(inquiry, peer)) {
-        cJSON *cause = cause_below(inquiry, peer);
-        mark_consequence(need->finding, cause);
-        if (!cause)
+        mark_consequence(need->finding, cause_below(inquiry, peer));
+        if (!cause_below(inquiry, peer))
             json_set_str(need->finding, "reason", "dependency-starting");
     }
 }
@@ -296,8 +252,6 @@ static bool explain_need(const struct need *need)
     const cJSON *hop = hop_with(path, "state", "broken");
     if (field_is(hop, "cause", "unknown-host,no-node-port"))
         return explain_outside(need);
-    if (!hop && explain_own_resolver(need, service))
-        return true;
     /* A setting may be unused, or be meant for UDP. */
     bool is_idle = !need->fails && field_is(need->finding, "cause", "dependency");
     if (!hop ||
@@ -319,16 +273,10 @@ static bool explain_need(const struct need *need)
     else
         explain_hop(need, hop);
     if (!service && field_is(hop, "cause", "no-pods"))
-        advise_on_peer(need);
+        examine_peer(need);
     else if (field_is(hop, "cause", "no-service") &&
              find_named(json_path(container->pod, "spec.containers"), need->host))
-        advise(need->finding, SAY("no-service/container", ARG(host, need->host)));
-    else if (field_is(hop, "cause", "no-service") &&
-             (inquiry_get(container->inquiry, "deployments.apps", namespace_of(container->pod),
-                          need->host, NULL) ||
-              inquiry_get(container->inquiry, "pods", namespace_of(container->pod), need->host,
-                          NULL)))
-        add_detail(need->finding, SAY("no-service/workload", ARG(host, need->host)));
+        add_detail(need->finding, SAY("no-service/container", ARG(host, need->host)));
     return true;
 }
 
@@ -366,12 +314,6 @@ bool explain_dependency(const struct container *container, cJSON *finding, const
         if (is_unused_setting(&need) || !explain_need(&need))
             continue;
         weigh_need(&need);
-        if (!json_get(finding, "fix") &&
-            field_is(
-                finding, "reason",
-                "localhost,host-name,fixed-address,outside,no-service,no-service-port,target-port") &&
-            !json_get(finding, "followsFrom"))
-            fix_address(&need);
         return true;
     }
     return false;

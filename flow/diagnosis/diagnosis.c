@@ -2,7 +2,6 @@
  * place. */
 #include "flow/diagnosis/diagnosis.h"
 #include "flow/diagnosis/examine.h"
-#include "flow/diagnosis/verdict.h"
 #include "flow/path/path.h"
 
 static const char *const replica_counts[][3] = {

@@ -52,6 +52,9 @@ void follow_release_parts(struct inquiry *inquiry, const cJSON *release);
 void examine_release(struct inquiry *inquiry, const cJSON *release);
 cJSON *compare_with_release(struct inquiry *inquiry, const cJSON *pod, cJSON *finding);
 
+/* --- verdict.c: a new diagnosis. by_cause: with one finding for each cause. --- */
+cJSON *verdict_of(struct inquiry *inquiry, bool by_cause);
+
 /* --- hosts.c --- */
 /* How to look after a component. host: NULL for any control plane machine. */
 void advise_on_host(struct inquiry *inquiry, cJSON *finding, const char *host,

@@ -4,7 +4,7 @@
 #include "flow/diagnosis/leads.h"
 #include "flow/path/sockets.h"
 
-enum { SIDECAR_SECONDS = 10, RETRY_SECONDS = 10, ENDLESS_SECONDS = 20, USUAL_RETRIES = 2 };
+enum { SIDECAR_SECONDS = 10, RETRY_SECONDS = 10, USUAL_RETRIES = 2 };
 
 static bool check_suspended(struct inquiry *inquiry, const cJSON *object)
 {
@@ -42,13 +42,6 @@ static void report_failed_job(struct inquiry *inquiry, const cJSON *job, const c
         add_detail(finding, SAY("job-failed/no-pods"));
 }
 
-static void fix_sidecar(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
-                        const cJSON *container)
-{
-    fix_template(inquiry, finding, pod, container, "", NULL);
-    fix_template(inquiry, finding, pod, pod, "spec.initContainers", NULL);
-}
-
 /* A second container may also be work that takes longer, so it has to look like a server. */
 static void check_sidecar(struct inquiry *inquiry, const cJSON *job, const cJSON *pod)
 {
@@ -74,23 +67,7 @@ static void check_sidecar(struct inquiry *inquiry, const cJSON *job, const cJSON
         inquiry, job, serves ? STUCK : WORKING, NULL,
         SAY("sidecar/job", ARG(running, name), ARG(finished, json_str_or(done, "name", ""))));
     cite_part(finding, pod, json_get(running, "state"));
-    fix_sidecar(inquiry, finding, pod, container);
-}
-
-static void check_endless(struct inquiry *inquiry, const cJSON *job, const cJSON *pod)
-{
-    const cJSON *container = first_at(pod, "spec.containers");
-    if (!container || container->next ||
-        inquiry_age(inquiry, pod, "status.startTime") < ENDLESS_SECONDS)
-        return;
-    cleanup_free char *command = container_command(&(struct container){.spec = container});
-    if (!container_seems_endless(container) &&
-        !pattern_occurs(command, "(httpd -f|daemon off|http\\.server)[^;&\\n]*\\s*\\z"))
-        return;
-    cJSON *finding = report(inquiry, job, STUCK, NULL,
-                            SAY("endless-job", ARG(container, json_str_or(container, "name", ""))));
-    cite_part(finding, pod, json_get(container, "command"));
-    fix_template(inquiry, finding, pod, container, "command", NULL);
+    fix_template(inquiry, finding, pod, container, "", NULL);
 }
 
 /* A first failure without a known cause is what backoffLimit is for. */
@@ -140,6 +117,21 @@ static void check_completed(struct inquiry *inquiry, const cJSON *job)
                   &error);
 }
 
+static void report_running(struct inquiry *inquiry, const cJSON *job)
+{
+    const cJSON *container = first_at(job, "spec.template.spec.containers");
+    cleanup_free char *command = container_command(&(struct container){.spec = container});
+    bool is_endless =
+        container &&
+        (container_seems_endless(container) ||
+         pattern_occurs(command, "(httpd -f|daemon off|http\\.server)[^;&\\n]*\\s*\\z")) &&
+        !container->next && inquiry_age(inquiry, job, "status.startTime") > SIDECAR_SECONDS;
+    cite_part(report(inquiry, job, is_endless ? STUCK : WORKING, NULL,
+                     SAY(is_endless ? "endless-job" : "running",
+                         ARG(container, json_str(container, "name")))),
+              job, json_path(job, "status.active"));
+}
+
 void examine_job(struct inquiry *inquiry, const cJSON *job)
 {
     if (condition_is(job, "Complete", "True")) {
@@ -156,10 +148,8 @@ void examine_job(struct inquiry *inquiry, const cJSON *job)
         succeeded += field_is(pod, "status.phase", "Succeeded");
         if (field_is(pod, "status.phase", "Failed"))
             last_failed = newer(last_failed, pod);
-        else if (!pod_has_ended(pod) && !examine(inquiry, pod)) {
+        else if (!pod_has_ended(pod) && !examine(inquiry, pod))
             check_sidecar(inquiry, job, pod);
-            check_endless(inquiry, job, pod);
-        }
     }
     if (!is_overcome(inquiry, last_failed, pods) && examine(inquiry, last_failed))
         allow_retry(job, inquiry->last_stuck);
@@ -171,7 +161,7 @@ void examine_job(struct inquiry *inquiry, const cJSON *job)
     } else if (has_reported(inquiry)) {
         return;
     } else if (active) {
-        confirm_field(report(inquiry, job, WORKING, NULL, SAY("running")), job, "status.active");
+        report_running(inquiry, job);
     } else if (!same_text(manager, "kubernetes.io/job-controller")) {
         cJSON *finding =
             report(inquiry, job, STUCK, NULL, SAY("operator/job", ARG(manager, manager)));

@@ -39,42 +39,6 @@ static bool is_new(struct search *search, const cJSON *pod)
     return true;
 }
 
-/* A known cause of the partner's error is the best advice that there is for the client. */
-static void explain_partner(cJSON *finding, const struct partner *partner)
-{
-    cleanup_json cJSON *draft = cJSON_CreateObject();
-    set_cause(draft, "dependency");
-    json_set(draft, "object", json_dup(json_get(finding, "object")));
-    if (!field_is(finding, "state", "stuck") || json_get(finding, "fix") ||
-        !partner->is_simultaneous || partner->error.is_tolerated ||
-        !explain_by_log(&partner->container, draft, &partner->error))
-        return;
-    add_detail(finding, SAY("lead/in-pod", ARG(pod, name_of(partner->container.pod)),
-                            ARG(explanation, json_get(draft, "explanation"))));
-    path_take_advice(finding, draft);
-}
-
-/* A server's new pod has another address, and has lost what was not in a claim. */
-static void add_replacement(cJSON *finding, const struct container *client,
-                            const struct container *server)
-{
-    static const char created[] = "metadata.creationTimestamp";
-    int64_t replaced = seconds_at(server->pod, created);
-    if (replaced <= seconds_at(client->pod, created) ||
-        replaced <= seconds_at(top_owner(server->inquiry, server->pod), created) + 1)
-        return;
-    const cJSON *mount;
-    cJSON_ArrayForEach (mount, json_get(server->spec, "volumeMounts"))
-        if (json_get(container_volume(server, mount), "emptyDir"))
-            break;
-    char age[TIME_TEXT_MAX];
-    add_detail(
-        finding,
-        SAY("lead/replaced", ARG(pod, name_of(server->pod)),
-            ARG(age, time_human_duration(inquiry_age(server->inquiry, server->pod, created), age)),
-            ARG(mountPath, json_str(mount, "mountPath"))));
-}
-
 static void follow_partners(struct search *search, const struct container *client,
                             const struct logged_error *error, int steps)
 {
@@ -94,9 +58,6 @@ static void follow_partners(struct search *search, const struct container *clien
                            ARG(pod, name_of(server->pod)), ARG(container, server->name),
                            ARG(isSimultaneous, partner->is_simultaneous), ARG(error, quoted)));
         cite_log(search->finding, server->pod, server->name, partner->error.line);
-        add_replacement(search->finding, client, server);
-        if (quoted)
-            explain_partner(search->finding, partner);
         /* A client often prints the server's answer. */
         cleanup_free char *text = mem_printf("%s%s", partner->error.passage, error->passage);
         if (quoted || steps == 1)

@@ -3,28 +3,7 @@
 #include "flow/diagnosis/targets.h"
 #include "flow/diagnosis/leads.h"
 
-#define VARIANT                                                                                    \
-    "(v?\\d+|[a-z]|canary|stable|primary|blue|green|old|new|next|preview|beta|spot|ondemand)"
-
-/* Canaries and zones are several workloads behind one Service on purpose. */
-static bool are_variants(const cJSON *a, const cJSON *b)
-{
-    static const char *const fields[] = {"image", "command", "args"};
-    cleanup_buf struct buf labels = {0};
-    const cJSON *label;
-    cJSON_ArrayForEach (label, json_path(b, "spec.template.metadata.labels"))
-        if (!json_equal(label,
-                        json_get(json_path(a, "spec.template.metadata.labels"), label->string)))
-            buf_printf(&labels, "%s\n", label->string);
-    bool same_program = true;
-    for (size_t i = 0; i < ARRAY_LEN(fields); i++)
-        same_program &= json_equal_at(first_at(a, "spec.template.spec.containers"),
-                                      first_at(b, "spec.template.spec.containers"), fields[i]);
-    return same_program || pattern_occurs(name_of(b), "(^|-)" VARIANT "$|canary") ||
-           pattern_occurs(buf_str(&labels),
-                          "track|version|canary|colou?r|slot|zone|variant|arch|pool");
-}
-
+/* Canaries and zones are several workloads behind one Service on purpose, so this is no alarm. */
 void check_mixed_workloads(struct inquiry *inquiry, const cJSON *service, const cJSON *pods)
 {
     const cJSON *pod, *first = NULL;
@@ -33,25 +12,16 @@ void check_mixed_workloads(struct inquiry *inquiry, const cJSON *service, const 
         json_str(first_at(service, "spec.ports"), "targetPort"))
         return;
     cJSON_ArrayForEach (pod, pods) {
-        const cJSON *workload = condition_is(pod, "Ready", "True") && !is_being_deleted(pod)
-                                    ? top_owner(inquiry, pod)
-                                    : NULL;
+        const cJSON *workload = condition_is(pod, "Ready", "True") ? top_owner(inquiry, pod) : NULL;
         if (!field_is(workload, "kind", "Deployment,StatefulSet,DaemonSet"))
             continue;
         first = first ? first : workload;
-        if (workload == first)
-            continue;
-        if (are_variants(first, workload) || are_variants(workload, first)) {
-            add_note(inquiry, SAY("wide-selector/variants", ARG(service, name_of(service)),
-                                  ARG(first, name_of(first)), ARG(second, name_of(workload))));
-            continue;
-        }
-        cJSON *finding = report(inquiry, service, STUCK, NULL,
-                                SAY("wide-selector/two-programs", ARG(first, name_of(first)),
-                                    ARG(second, name_of(workload))));
-        cite_part(finding, service, json_path(service, "spec.selector"));
-        fix_name(finding, service, "spec.selector");
-        return;
+        if (workload != first &&
+            is_first_time(inquiry, "mixed %s %s", name_of(service), name_of(workload)))
+            cite_part(report(inquiry, service, HINT, NULL,
+                             SAY("wide-selector/two-programs", ARG(first, name_of(first)),
+                                 ARG(second, name_of(workload)))),
+                      service, json_path(service, "spec.selector"));
     }
 }
 

@@ -107,15 +107,6 @@ static bool explain_probe_port(const struct container *container, cJSON *finding
     return true;
 }
 
-static void allow_slow_start(const struct container *container, cJSON *finding, const cJSON *probe)
-{
-    enum { PERIOD_SECONDS = 5, ATTEMPTS = 120 };
-    cJSON *startup = json_dup(probe);
-    json_set_int(startup, "periodSeconds", PERIOD_SECONDS);
-    json_set_int(startup, "failureThreshold", ATTEMPTS);
-    fix_container(container, finding, "startupProbe", startup);
-}
-
 static bool explain_early_kill(const struct container *container, cJSON *finding,
                                const cJSON *probe, const struct logged_error *error)
 {
@@ -134,54 +125,19 @@ static bool explain_early_kill(const struct container *container, cJSON *finding
         json_int(probe, "periodSeconds", 10) * json_int(probe, "failureThreshold", 3);
     explain(finding, SAY("slow-start", ARG(seconds, seconds),
                          ARG(hasStartupProbe, json_get(container->spec, "startupProbe") != NULL)));
-    allow_slow_start(container, finding, probe);
+    fix_container(container, finding, "startupProbe", NULL);
     return true;
-}
-
-static char *command_of(const cJSON *probe)
-{
-    return container_command(&(struct container){.spec = json_get(probe, "exec")});
-}
-
-/* The file that an exec probe looks at, or NULL. */
-static char *probed_file(const char *command)
-{
-    return pattern_find(command,
-                        "\\b(?:cat|ls|stat) (/[\\w./-]+)|(?:test|\\[) -[efs] (/[\\w./-]+)");
 }
 
 bool probe_awaits_command(const struct container *container, const cJSON *probe)
 {
-    cleanup_free char *command = command_of(probe), *file = probed_file(command);
+    cleanup_free char *command =
+                          container_command(&(struct container){.spec = json_get(probe, "exec")}),
+                      *file = pattern_find(
+                          command,
+                          "\\b(?:cat|ls|stat) (/[\\w./-]+)|(?:test|\\[) -[efs] (/[\\w./-]+)");
     const char *path = json_str_or(probe, "httpGet.path", "/");
     return container_mentions(container, file ? file : path + (*path == '/'));
-}
-
-static bool explain_exec_probe(const struct container *container, cJSON *finding,
-                               const cJSON *probe, const struct logged_error *error)
-{
-    cleanup_free char *command = command_of(probe), *file = probed_file(command);
-    cleanup_free char *port =
-        pattern_find(command, "(?:localhost|127\\.0\\.0\\.1)[: ](\\d{2,5})\\b");
-    cleanup_json cJSON *sockets = sockets_read(&container->inquiry->reader, container->pod);
-    if (!pattern_occurs(command, "\\A\\S*(sh|node|python3?) -") &&
-        pattern_occurs(command, "\\$[{A-Z]|/\\S*\\*| (\\|\\|?|&&) ")) {
-        explain(finding, SAY("probe-command/no-shell", ARG(probe, probe->string)));
-        fix_part(container, finding, probe, "exec.command", shell_command(command));
-    } else if (port && sockets_first_port(sockets) &&
-               sockets_find(sockets, (int)strtol(port, NULL, 10), false) == LISTENER_NONE) {
-        explain(finding, SAY("probe-port/exec", ARG(port, port),
-                             ARG(actual, sockets_first_port(sockets)), ARG(probe, probe->string)));
-        fix_part(container, finding, probe, "exec.command", NULL);
-    } else if (file) {
-        if (explain_by_log(container, finding, error))
-            return true;
-        explain(finding, SAY("probe-file", ARG(file, file), ARG(probe, probe->string)));
-        fix_part(container, finding, probe, "exec.command", NULL);
-    } else {
-        return false;
-    }
-    return true;
 }
 
 static void add_cpu_limit(const struct container *container, cJSON *finding)
@@ -190,29 +146,6 @@ static void add_cpu_limit(const struct container *container, cJSON *finding)
     const char *limit = json_str(container->spec, "resources.limits.cpu");
     if (limit && quantity_text_milli(limit) < SMALL_MILLICORES)
         add_detail(finding, SAY("probe/cpu-limit", ARG(limit, limit)));
-}
-
-static bool explain_host_header(const struct container *container, cJSON *finding,
-                                const cJSON *probe, const struct logged_error *error)
-{
-    if (!error->line ||
-        !pattern_occurs(error->line, "host header|(blocked|allowed|invalid|untrusted).?host") ||
-        find_named(json_path(probe, "httpGet.httpHeaders"), "Host"))
-        return false;
-    cleanup_json cJSON *variables = container_environment(container);
-    cleanup_free char *host = NULL;
-    const cJSON *variable;
-    cJSON_ArrayForEach (variable, variables)
-        if (!host && cJSON_IsString(variable) &&
-            pattern_occurs(variable->string, "(allowed|trusted)_(hosts|domains)"))
-            host = pattern_find(variable->valuestring, "\\A\\W*([\\w.-]+)");
-    explain(finding, SAY("probe-host/header"));
-    infer_from_log(finding, container->pod, container->name, error->line);
-    cJSON *header = host ? fix_value("{\"name\":\"Host\"}") : NULL;
-    if (header)
-        json_set_str(header, "value", host);
-    fix_probes(container, finding, probe, "httpGet.httpHeaders[]", header);
-    return true;
 }
 
 bool explain_probe(const struct container *container, cJSON *finding, const char *kind,
@@ -226,8 +159,7 @@ bool explain_probe(const struct container *container, cJSON *finding, const char
         {"httpGet", "statuscode: 401", "probe-path/login", "httpGet.path", NULL},
         {"httpGet", "HTTP response to HTTPS|https://.*(tls|handshake)", "probe-scheme/https",
          "httpGet.scheme", "HTTP"},
-        {"httpGet", "malformed HTTP|EOF|reset by peer|statuscode: 400", "probe-scheme", "httpGet",
-         NULL},
+        {"httpGet", "malformed HTTP|EOF|reset by peer", "probe-scheme", "httpGet", NULL},
         {"exec", "executable file.*not found|: not found", "probe-command", "exec.command", NULL},
         {"grpc", "deadline|timeout|unimplemented", "probe-scheme/grpc", "grpc", NULL},
         {NULL, "deadline exceeded|timed out|timeout", "probe-timeout", "timeoutSeconds", NULL},
@@ -236,9 +168,6 @@ bool explain_probe(const struct container *container, cJSON *finding, const char
     const cJSON *probe = json_get(container->spec, field);
     if (pattern_occurs(failure, "refused|deadline|timed? ?out"))
         add_cpu_limit(container, finding);
-    if (pattern_occurs(failure, "statuscode: 4") &&
-        explain_host_header(container, finding, probe, error))
-        return true;
     /* The probe may be right, and the program unable to answer. */
     if (pattern_occurs(failure, "deadline|timed? ?out") && error->count > 1 &&
         !error->is_tolerated && explain_by_log(container, finding, error))
@@ -251,8 +180,6 @@ bool explain_probe(const struct container *container, cJSON *finding, const char
                        answers[i].value ? cJSON_CreateString(answers[i].value) : NULL);
             return true;
         }
-    if (json_get(probe, "exec"))
-        return explain_exec_probe(container, finding, probe, error);
     if (strstr(failure, "statuscode: 503"))
         return explain_early_kill(container, finding, probe, error);
     return handler_of(probe) && !strstr(failure, "statuscode") &&

@@ -22,33 +22,15 @@ static const struct refusal {
     {"", "refused", NULL},
 };
 
-static bool check_limit_range_default(struct inquiry *inquiry, const cJSON *object,
-                                      const struct phrase *what, const char *message)
-{
-    const cJSON *ranges = strstr(message, "must be less than or equal to")
-                              ? inquiry_list(inquiry, "limitranges", namespace_of(object), NULL)
-                              : NULL;
-    if (!ranges || !ranges->child)
-        return false;
-    cJSON *finding = report(
-        inquiry, object, STUCK, "apiserver",
-        SAY("limit-range/default", ARG(action, what), ARG(limitRange, name_of(ranges->child))));
-    cite_part(finding, ranges->child, json_get(ranges->child, "spec"));
-    add_detail(finding, QUOTE(message));
-    return true;
-}
-
 void report_refusal(struct inquiry *inquiry, const cJSON *object, const struct phrase *what,
                     const char *message)
 {
     const char *without_prefix = text_after(message, "Error creating: ");
     message = without_prefix ? without_prefix : message;
+    const cJSON *range;
     const struct refusal *refusal = refusals;
     while (!strstr(message, refusal->phrase))
         refusal++;
-    if (same_text(refusal->cause, "invalid") &&
-        check_limit_range_default(inquiry, object, what, message))
-        return;
     cJSON *finding =
         report(inquiry, object, STUCK, "apiserver", SAY(refusal->cause, ARG(action, what)));
     if (finding)
@@ -60,6 +42,10 @@ void report_refusal(struct inquiry *inquiry, const cJSON *object, const struct p
         fix_template(inquiry, finding, object, json_path(object, "spec.template.spec"),
                      refusal->field, NULL);
     add_detail(finding, QUOTE(message));
+    /* A limit that the template does not have is a LimitRange's default. */
+    if (strstr(message, "must be less than or equal to"))
+        cJSON_ArrayForEach (range, inquiry_list(inquiry, "limitranges", namespace_of(object), NULL))
+            add_detail(finding, SAY("limit-range/default", ARG(limitRange, name_of(range))));
     explain_blocked_rollout(inquiry, finding, object, message);
     if (same_text(refusal->cause, "namespace-terminating"))
         examine(inquiry, inquiry_get(inquiry, "namespaces", NULL, namespace_of(object), NULL));

@@ -3,6 +3,7 @@
  * is wrong with each node. */
 #include "common/api/quantity.h"
 #include "flow/diagnosis/examine.h"
+#include "flow/diagnosis/references.h"
 
 static void check_gates(struct inquiry *inquiry, const cJSON *pod)
 {
@@ -22,29 +23,25 @@ static void check_gates(struct inquiry *inquiry, const cJSON *pod)
 /* The scheduler says nothing about a pod while one of its ResourceClaims is missing. */
 static void check_device_claims(struct inquiry *inquiry, const cJSON *pod)
 {
-    const cJSON *wanted, *status;
-    cJSON_ArrayForEach (wanted, json_path(pod, "spec.resourceClaims")) {
-        cJSON_ArrayForEach (status, json_path(pod, "status.resourceClaimStatuses"))
-            if (json_equal_at(status, wanted, "name"))
-                break;
-        const char *claim = json_str(status ? status : wanted, "resourceClaimName");
-        const char *name = claim || status ? claim : json_str(wanted, "resourceClaimTemplateName");
-        const char *kind = claim ? "ResourceClaim" : "ResourceClaimTemplate";
-        const char *resource =
-            claim ? "resourceclaims.resource.k8s.io" : "resourceclaimtemplates.resource.k8s.io";
-        bool missing = false;
-        const cJSON *found =
-            name ? inquiry_get(inquiry, resource, namespace_of(pod), name, &missing) : NULL;
-        const cJSON *refusal = inquiry_event(
-            inquiry, pod, (struct event_filter){.reasons = "FailedResourceClaimCreation"});
+    cleanup_references struct references all =
+        references_in(inquiry, pod, json_path(pod, "spec.resourceClaims"));
+    const cJSON *made = json_path(pod, "status.resourceClaimStatuses"),
+                *refusal = all.count && !made
+                               ? inquiry_event(inquiry, pod,
+                                               (struct event_filter){
+                                                   .reasons = "FailedResourceClaimCreation"})
+                               : NULL;
+    for (const struct reference *one = all.items; one < all.items + all.count; one++) {
+        bool missing;
+        const cJSON *found = reference_get(inquiry, one, &missing);
+        if (made && same_text(one->kind->name, "ResourceClaimTemplate"))
+            continue;
         if (missing || is_being_deleted(found)) {
             cJSON *finding = report(inquiry, pod, STUCK, "scheduler",
-                                    SAY("missing-device-claim", ARG(kind, kind), ARG(claim, name),
-                                        ARG(isMissing, missing)));
-            confirm_field(finding, found, "metadata.deletionTimestamp");
-            if (missing)
-                confirm_absent(finding, kind, namespace_of(pod), name);
-        } else if (name && !claim && refusal) {
+                                    SAY("missing-device-claim", ARG(kind, one->kind->name),
+                                        ARG(claim, one->name), ARG(isMissing, missing)));
+            confirm_part(finding, pod, one->field);
+        } else if (refusal) {
             report_refusal(inquiry, pod, SAY("action/get-claim"),
                            json_str_or(refusal, "message", ""));
         }
@@ -64,63 +61,28 @@ static const cJSON *verdicts_of(struct inquiry *inquiry, const cJSON *pod)
     return json_get(last, "rejections");
 }
 
-/* fields: of the pod or of its containers, joined by commas; or NULL. */
-static void name_fields(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
-                        const char *fields)
+static void advise_on(cJSON *finding, const char *message)
 {
-    cleanup_json cJSON *all = json_split_commas(fields);
-    const cJSON *field, *container;
-    cJSON_ArrayForEach (field, all) {
-        if (json_path(pod, field->valuestring))
-            fix_template(inquiry, finding, pod, pod, field->valuestring, NULL);
-        cJSON_ArrayForEach (container, json_path(pod, "spec.containers"))
-            if (json_path(container, field->valuestring))
-                fix_template(inquiry, finding, pod, container, field->valuestring, NULL);
-    }
-}
-
-static void advise_on(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
-                      const char *message)
-{
-    static const char *const advice[][3] = {
-        {"Insufficient", "make-fit/resources", "resources.requests"},
-        {"Too many pods", "make-fit/pods", NULL},
-        {"free ports", "make-fit/ports", "ports"},
-        {"pod affinity", "make-fit/affinity", "spec.affinity.podAffinity"},
-        {"anti-affinity", "make-fit/anti-affinity", "spec.affinity.podAntiAffinity"},
-        {"topology spread", "make-fit/spread", "spec.topologySpreadConstraints"},
-        {"volume node affinity", "make-fit/volume", NULL},
-        {"PersistentVolume's node affinity", "make-fit/volume", NULL},
-        {"ReadWriteOncePod", "make-fit/one-pod", NULL},
-        {"taint", "make-fit/taint", "spec.tolerations"},
-        {"unschedulable", "make-fit/cordon", NULL},
-        {"affinity/selector", "make-fit/selector", "spec.nodeSelector,spec.affinity.nodeAffinity"},
-        {"no nodes available", "make-fit/no-nodes", NULL},
+    static const char *const advice[][2] = {
+        {"Insufficient", "make-fit/resources"},
+        {"Too many pods", "make-fit/pods"},
+        {"free ports", "make-fit/ports"},
+        {"pod affinity", "make-fit/affinity"},
+        {"anti-affinity", "make-fit/anti-affinity"},
+        {"topology spread", "make-fit/spread"},
+        {"volume node affinity", "make-fit/volume"},
+        {"PersistentVolume's node affinity", "make-fit/volume"},
+        {"ReadWriteOncePod", "make-fit/one-pod"},
+        {"taint", "make-fit/taint"},
+        {"unschedulable", "make-fit/cordon"},
+        {"affinity/selector", "make-fit/selector"},
+        {"no nodes available", "make-fit/no-nodes"},
     };
     cleanup_json cJSON *ways = cJSON_CreateArray();
-    for (size_t i = 0; i < ARRAY_LEN(advice); i++) {
-        if (!strstr(message, advice[i][0]))
-            continue;
-        phrase_append(ways, SAY(advice[i][1]));
-        name_fields(inquiry, finding, pod, advice[i][2]);
-    }
+    for (size_t i = 0; i < ARRAY_LEN(advice); i++)
+        if (strstr(message, advice[i][0]))
+            phrase_append(ways, SAY(advice[i][1]));
     advise(finding, SAY("make-fit", ARG(ways, ways)));
-}
-
-static void check_cpu_unit(struct inquiry *inquiry, cJSON *finding, const cJSON *pod)
-{
-    enum { UNLIKELY_CORES = 100 };
-    const cJSON *container;
-    cJSON_ArrayForEach (container, json_path(pod, "spec.containers")) {
-        long long cores = quantity_text_value(json_str(container, "resources.requests.cpu"));
-        if (cores >= UNLIKELY_CORES) {
-            add_detail(finding, SAY("no-node-fits/cpu-unit", ARG(cores, cores)));
-            cleanup_free char *meant = mem_printf("%lldm", cores);
-            json_remove(finding, "fix");
-            fix_template(inquiry, finding, pod, container, "resources.requests.cpu",
-                         cJSON_CreateString(meant));
-        }
-    }
 }
 
 /* A Job's pods may take turns, and placeholders with a negative priority are meant to wait. */
@@ -170,8 +132,7 @@ static void report_no_fit(struct inquiry *inquiry, const cJSON *pod, const char 
     cleanup_free char *reasons = reasons_in(message);
     add_node_reasons(inquiry, finding, pod, verdicts_of(inquiry, pod));
     add_detail(finding, SAY("no-node-fits/scheduler", ARG(message, reasons)));
-    advise_on(inquiry, finding, pod, reasons);
-    check_cpu_unit(inquiry, finding, pod);
+    advise_on(finding, reasons);
     add_changes(inquiry, finding, &pod, 1);
     explain_blocked_rollout(inquiry, finding, pod, message);
 }

@@ -2,17 +2,6 @@
  * are a cause only beside an error in the log, and otherwise a note. */
 #include "flow/diagnosis/container.h"
 
-void advise_sub_path(const struct container *container, cJSON *finding, const cJSON *mount)
-{
-    cleanup_json cJSON *keys = container_volume_keys(container, container_volume(container, mount));
-    cleanup_buf struct buf names = {0};
-    add_keys(&names, keys);
-    advise(finding, SAY("sub-path/choose", ARG(files, names.data)));
-    cite_part(finding, container->pod, mount);
-    fix_part(container, finding, mount, "subPath",
-             cJSON_GetArraySize(keys) == 1 ? cJSON_CreateString(names.data) : NULL);
-}
-
 static bool explain_sub_path(const struct container *container, cJSON *finding)
 {
     const cJSON *mount;
@@ -34,7 +23,10 @@ static bool explain_sub_path(const struct container *container, cJSON *finding)
             continue;
         explain(finding,
                 SAY("sub-path", ARG(subPath, part), ARG(path, json_str(mount, "mountPath"))));
-        advise_sub_path(container, finding, mount);
+        advise(finding, SAY("sub-path/choose", ARG(files, names.data)));
+        cite_part(finding, container->pod, mount);
+        fix_part(container, finding, mount, "subPath",
+                 cJSON_GetArraySize(keys) == 1 ? cJSON_CreateString(names.data) : NULL);
         return true;
     }
     return false;
@@ -80,26 +72,6 @@ bool explain_settings(const struct container *container, cJSON *finding, const c
     return true;
 }
 
-static void note_overridden_variables(const struct container *container)
-{
-    const cJSON *item, *source;
-    cleanup_strmap struct strmap seen = {0};
-    cJSON_ArrayForEach (item, json_get(container->spec, "env")) {
-        const char *name = json_str_or(item, "name", "");
-        if (!strmap_add(&seen, name))
-            add_note(container->inquiry,
-                     SAY("variable/twice", ARG(pod, name_of(container->pod)), ARG(name, name)));
-        cJSON_ArrayForEach (source, json_get(container->spec, "envFrom")) {
-            const cJSON *map =
-                container_config_map(container, json_str(source, "configMapRef.name"));
-            if (json_get(json_get(map, "data"), name) && !json_get(source, "prefix"))
-                add_note(container->inquiry,
-                         SAY("variable/overridden", ARG(pod, name_of(container->pod)),
-                             ARG(name, name), ARG(map, name_of(map))));
-        }
-    }
-}
-
 static bool is_mounted(const cJSON *containers, const char *volume)
 {
     const cJSON *spec;
@@ -117,7 +89,6 @@ void note_unused_settings(const struct container *container)
     if (absent)
         add_doubt(container->inquiry,
                   SAY("optional-source/note", ARG(pod, name_of(pod)), ARG(absent, absent)));
-    note_overridden_variables(container);
     cJSON_ArrayForEach (volume, json_path(pod, "spec.volumes")) {
         const char *name = json_str_or(volume, "name", "");
         if (!is_mounted(json_path(pod, "spec.containers"), name) &&

@@ -2,7 +2,7 @@
  * looked for in the pod's spec. Scripts can be examined only if they come from a ConfigMap; for
  * the files of an image, the cause is inferred from the error. */
 #include "common/api/quantity.h"
-#include "flow/diagnosis/container.h"
+#include "flow/diagnosis/leads.h"
 
 enum { LEAST_MEMORY = 1 << 20, LEAST_MEBIBYTES = 16 };
 
@@ -118,24 +118,14 @@ bool explain_command(const struct container *container, cJSON *finding, const ch
     bool is_missing = strstr(error, first) &&
                       pattern_occurs(error, "executable file.*not found|exec: .*no such file");
     int count = cJSON_GetArraySize(words) + cJSON_GetArraySize(json_get(container->spec, "args"));
+    int own = cJSON_GetArraySize(words);
     const char *script =
-        cJSON_GetArraySize(words) > 2
-            ? match_group(words, 2)
-            : match_group(json_get(container->spec, "args"), 2 - cJSON_GetArraySize(words));
+        own > 2 ? match_group(words, 2) : match_group(json_get(container->spec, "args"), 2 - own);
     if (is_missing && strchr(first, ' ')) {
         explain(finding, SAY("command-words/one-item"));
         fix_part(container, finding, list, "", count == 1 ? shell_command(first) : NULL);
-    } else if (is_missing && *first == '-') {
-        explain(finding,
-                SAY("command-words/only-flags", ARG(flag, first), ARG(isCommand, words != NULL)));
-        fix_container(container, finding, "command", NULL);
     } else if (count > 3 && pattern_occurs(command, "\\A\\S*sh -c ") && !strchr(script, ' ')) {
-        explain(finding, SAY("command-words/split", ARG(script, script)));
-        fix_command_line(container, finding);
-    } else if (strcasestr(error, "exec format error")) {
-        explain(finding, SAY("architecture"));
-    } else if (pattern_occurs(error, "^exec (container process|/\\S+:).*no such file")) {
-        explain(finding, SAY("interpreter/loader"));
+        explain(finding, SAY("command-words/split"));
     } else if (field_is(finding, "cause", "exits") && !*command) {
         explain(finding, SAY("no-command"));
         fix_container(container, finding, "command", NULL);
@@ -157,22 +147,15 @@ void report_start_error(const struct container *container, const char *message)
                             SAY(is_command ? "bad-command" : "container-config",
                                 ARG(role, container->title), ARG(container, container->name)));
     confirm_part(finding, container->pod, json_get(container->status, "state"));
-    if (is_command || needs_user)
-        fix_container(container, finding, is_command ? "command" : "securityContext.runAsUser",
-                      NULL);
-    if (needs_user)
+    if (needs_user) {
         advise(finding, SAY("container-config/user"));
+        fix_container(container, finding, "securityContext.runAsUser", NULL);
+    }
     add_detail(finding, QUOTE(error));
-    /* Not every runtime names the program, or a mount's whole path, in its error. */
-    cleanup_free char *mount = pattern_find(error, "^mount .* to `/?([^`]+)");
-    cleanup_free char *named =
-        mem_printf("%s%s: %s", mount ? "/" : "",
-                   mount        ? mount
-                   : is_command ? match_group(json_get(container->spec, "command"), 0)
-                                : "",
-                   error);
-    if (finding && !explain_command(container, finding, named) &&
-        !explain_variables(container, finding, named))
-        explain_files(container, finding, named);
+    /* Not every runtime names the program in its error. */
+    cleanup_free char *named = mem_printf(
+        "%s: %s", is_command ? match_group(json_get(container->spec, "command"), 0) : "", error);
+    if (finding && !explain_command(container, finding, named))
+        add_suppliers(container, finding, named, false);
     add_changes(container->inquiry, finding, &container->pod, 1);
 }

@@ -137,7 +137,7 @@ static int best_statement(const struct lookup *lookup, const char *content, long
 {
     PATTERN(
         prints,
-        "^\\s*(#|import |from \\S+ import)|\\b(echo|printf?|console\\.\\w+|throw|raise|exit|log\\w*\\.\\w+)[ (]");
+        "^\\s*(#|import |from \\S+ import)|\\b(echo(?![^;]*> ?/)|printf?|console\\.\\w+|throw|raise|exit|log\\w*\\.\\w+)[ (]");
     cleanup_free char *copy = mem_strdup(content);
     int best = 0;
     char *lines = copy;
@@ -158,12 +158,11 @@ static int best_statement(const struct lookup *lookup, const char *content, long
     return best;
 }
 
-static void offer_mount(struct lookup *lookup, const cJSON *mount)
+/* mount: NULL if this container does not mount the volume. */
+static void offer_volume(struct lookup *lookup, const cJSON *volume, const cJSON *mount)
 {
-    const cJSON *volume = container_volume(lookup->container, mount),
-                *map = container_mounted_map(lookup->container, mount), *file;
-    const cJSON *source = volume_source(volume);
-    const char *path = json_str_or(mount, "mountPath", "");
+    const cJSON *map = container_mounted_map(lookup->container, mount),
+                *source = volume_source(volume), *file;
     cJSON_ArrayForEach (file, json_get(map, "data")) {
         if (!cJSON_IsString(file) || !file->string)
             continue;
@@ -176,26 +175,46 @@ static void offer_mount(struct lookup *lookup, const cJSON *mount)
               SAY("supplier/file", ARG(number, number), ARG(file, file->string),
                   ARG(map, name_of(map)), ARG(line, line)));
     }
-    const cJSON *projection;
-    cJSON_ArrayForEach (projection, json_path(volume, "projected.sources"))
-        if (json_str(projection, "serviceAccountToken.audience") &&
-            pattern_occurs(lookup->text, "auth|token|401"))
-            offer(lookup, EXACT,
-                  SAY("supplier/token", ARG(path, path),
-                      ARG(audience, json_str(projection, "serviceAccountToken.audience"))));
-    bool is_key = json_get(volume, "secret") &&
-                  pattern_occurs(lookup->text, "cert|\\bkey\\b|tls|ssl|auth|passw");
+    const char *path = json_str_or(mount, "mountPath", ""),
+               *audience = json_str(first_at(source, "sources"), "serviceAccountToken.audience");
+    cleanup_json cJSON *keys = container_volume_keys(lookup->container, volume);
+    cleanup_buf struct buf files = {0};
+    add_keys(&files, keys);
+    bool is_about_files = pattern_occurs(
+             lookup->text, "no such file|ENOENT|not (found|exist)|directory|no space|ENOSPC|lock"),
+         is_named = has_word(lookup->text, path + (*path == '/' && strchr(path + 1, '/'))),
+         is_key = (json_get(volume, "secret") || audience) &&
+                  pattern_occurs(lookup->text, "cert|\\bkey\\b|tls|ssl|auth|passw|token|401");
+    cJSON_ArrayForEach (file, keys)
+        is_named |= is_about_files && has_word(lookup->text, file->string);
+    const cJSON *pod = lookup->container->pod, *other = NULL;
+    const char *claim = json_str(source, "claimName");
+    if (claim)
+        cJSON_ArrayForEach (
+            other, inquiry_list(lookup->container->inquiry, "pods", namespace_of(pod), NULL))
+            if (!same_text(name_of(other), name_of(pod)) && !pod_has_ended(other) &&
+                pod_uses_claim(other, claim))
+                break;
+    char mode[16] = "";
+    if (json_get(source, "defaultMode") && pattern_occurs(lookup->text, "permission|mode|too open"))
+        snprintf(mode, sizeof mode, "%04o", (unsigned)json_int(source, "defaultMode", 0));
     offer(lookup,
-          has_word(lookup->text, path) ? EXACT - 1
-          : is_key                     ? TELLING
-                                       : 0,
-          SAY("supplier/mount", ARG(volume, json_str(mount, "name")),
+          is_named ? 2 * EXACT
+          : is_key || (field_is(source, "medium", "Memory") && has_word(lookup->text, "memory")) ||
+                  (is_about_files && !json_get(volume, "projected"))
+              ? TELLING
+              : 0,
+          SAY("supplier/mount", ARG(volume, json_str(volume, "name")),
               ARG(type, source ? source->string : NULL),
               ARG(source, json_str_or(source, "name",
                                       json_str_or(source, "secretName",
                                                   json_str_or(source, "claimName",
                                                               json_str(source, "path"))))),
-              ARG(readOnly, json_get(mount, "readOnly")), ARG(path, path)));
+              ARG(readOnly, json_bool(mount, "readOnly", json_bool(source, "readOnly", false))),
+              ARG(path, path), ARG(subPath, json_str(mount, "subPath")), ARG(files, files.data),
+              ARG(hasItems, json_get(source, "items") != NULL), ARG(audience, audience),
+              ARG(mode, mode), ARG(medium, json_str(source, "medium")), ARG(sharer, name_of(other)),
+              ARG(limit, json_str(source, "sizeLimit"))));
 }
 
 static void offer_restrictions(struct lookup *lookup)
@@ -206,7 +225,7 @@ static void offer_restrictions(struct lookup *lookup)
     if (!lookup->partner && cJSON_GetArraySize(own) + cJSON_GetArraySize(shared) &&
         pattern_occurs(
             lookup->text,
-            "not permitted|permission denied(?! for| to)|\\b(root|uid|user id|owner\\w*)\\b"))
+            "not permitted|read-only|permission denied(?! for| to)|\\b(root|uid|user id|owner\\w*)\\b"))
         offer(lookup, EXACT, SAY("supplier/security", ARG(own, own), ARG(shared, shared)));
     if (json_path(pod, "spec.dnsConfig") && !lookup->partner &&
         pattern_occurs(lookup->text,
@@ -222,6 +241,19 @@ static void offer_restrictions(struct lookup *lookup)
             offer(lookup, EXACT, SAY("supplier/policy", ARG(policy, name_of(policy))));
 }
 
+static int offer_command(struct lookup *lookup, const cJSON *spec)
+{
+    cleanup_free char *command = container_command(&(struct container){.spec = spec}), *line = NULL;
+    const char *script = text_after(command, "sh -c ");
+    long number = 0;
+    int score = best_statement(lookup, script ? script : command, 0, &number, &line);
+    bool is_own = spec == lookup->container->spec;
+    offer(lookup, is_own ? score - WEAK : score,
+          SAY("supplier/command", ARG(line, line),
+              ARG(container, is_own ? NULL : json_str(spec, "name"))));
+    return score;
+}
+
 /* When no word leads anywhere, the little that the container is given is the place to start. */
 static void offer_overview(struct lookup *lookup, const char *command)
 {
@@ -234,7 +266,8 @@ static void offer_overview(struct lookup *lookup, const char *command)
             cJSON_IsString(variable) ? shortened(variable->string, variable->valuestring) : NULL;
         list_add(&names, "%s%s%.60s", variable->string, value ? "=" : "", value ? value : "");
     }
-    offer(lookup, WEAK * (*line != '\0'), SAY("supplier/command", ARG(line, line)));
+    offer(lookup, WEAK * (*line != '\0'),
+          SAY("supplier/command", ARG(line, line), ARG(container, "")));
     offer(lookup, WEAK * (names.len != 0), SAY("supplier/variables", ARG(names, names.data)));
 }
 
@@ -248,19 +281,23 @@ void add_suppliers(const struct container *container, cJSON *finding, const char
                             .text = text,
                             .partner = is_partner ? name_of(container->pod) : NULL};
     cleanup_free char *plain = pattern_replace(&noise, text, " "),
-                      *command = container_command(container), *line = NULL;
+                      *command = container_command(container);
     const char *at = plain;
     for (char *word; (word = next_word(&at)); free(word))
         strmap_add(&lookup.words, word);
     offer_variables(&lookup);
-    const cJSON *mount;
-    cJSON_ArrayForEach (mount, json_get(container->spec, "volumeMounts"))
-        offer_mount(&lookup, mount);
-    long number = 0;
-    int score = best_statement(
-        &lookup, text_after(command, "sh -c ") ? text_after(command, "sh -c ") : command, 0,
-        &number, &line);
-    offer(&lookup, score - WEAK, SAY("supplier/command", ARG(line, line)));
+    const cJSON *item, *mounts = json_get(container->spec, "volumeMounts");
+    cJSON_ArrayForEach (item, mounts)
+        offer_volume(&lookup, container_volume(container, item), item);
+    cJSON_ArrayForEach (item, json_path(container->pod, "spec.volumes"))
+        if (!find_named(mounts, json_str_or(item, "name", "")))
+            offer_volume(&lookup, item, NULL);
+    int score = offer_command(&lookup, container->spec);
+    for (int is_init = 0; is_init < 2 && !is_partner; is_init++)
+        cJSON_ArrayForEach (
+            item, json_path(container->pod, is_init ? "spec.initContainers" : "spec.containers"))
+            if (item != container->spec)
+                offer_command(&lookup, item);
     offer_restrictions(&lookup);
     if (lookup.best[0].score <= WEAK && !is_partner && field_is(finding, "state", "stuck"))
         offer_overview(&lookup, score ? "" : command);

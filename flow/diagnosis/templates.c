@@ -1,7 +1,6 @@
 /* A mistake is found in a pod, but has to be corrected in the template of its workload. Admission
  * adds containers, volumes and mounts to pods, so list items are matched by content or by name. */
 #include "flow/diagnosis/container.h"
-#include "flow/client/redact.h"
 
 static const cJSON *matching_item(const cJSON *list, const cJSON *wanted)
 {
@@ -51,31 +50,9 @@ void fix_container(const struct container *container, cJSON *finding, const char
     fix_part(container, finding, container->spec, field, value);
 }
 
-void fix_command_line(const struct container *container, cJSON *finding)
-{
-    fix_container(container, finding, json_get(container->spec, "args") ? "args" : "command", NULL);
-}
-
 void fix_pod(const struct container *container, cJSON *finding, const char *field, cJSON *value)
 {
     fix_part(container, finding, json_get(container->pod, "spec"), field, value);
-}
-
-void fix_variable(const struct container *container, cJSON *finding, const char *name,
-                  const char *value)
-{
-    struct origin origin = variable_origin(container, name);
-    value = names_credential(name) ? NULL : value;
-    if (!origin.name || !origin.key) {
-        fix_part(container, finding, json_get(origin.entry, "value"), "",
-                 value ? cJSON_CreateString(value) : NULL);
-        return;
-    }
-    const cJSON *source = inquiry_get(container->inquiry, origin.kind, namespace_of(container->pod),
-                                      origin.name, NULL);
-    cleanup_free char *field = mem_printf("data[%s]", origin.key);
-    fix_set(finding, source, source, field,
-            value && json_get(source, "data") ? cJSON_CreateString(value) : NULL);
 }
 
 void fix_by_empty_dir(const struct container *container, cJSON *finding, const char *directory,

@@ -25,7 +25,7 @@ const struct message messages_for_workloads[] = {
     {"sidecar/job",
      "cannot complete while its container {running} keeps running, although the container {finished} has finished.",
      "If {running} never ends by itself, make it a sidecar: move it to initContainers, with restartPolicy: Always."},
-    {"endless-job", "cannot complete: the command of its container {container} never ends.",
+    {"endless-job", "is running, and the command of its container {container} seems never to end.",
      "Make the command exit when its work is done. For a program that keeps running, use a Deployment."},
     {"crash/job-retries", "The Job tries again; its backoffLimit is {limit}.", NULL},
     {"running", "is running.", NULL},

@@ -41,8 +41,8 @@ def is_right(case, question, answer):
     alarms = [part for part in parts if re.search("^(STUCK|BROKEN|exit status)", part, re.M)]
     if case.expected is HEALTHY:
         return not alarms
-    hints = [part for part in parts if part.startswith("Hint")]
-    top = "".join(parts[:1] if "://" in question else []) + "".join([part for part in alarms + hints if part.startswith(("STUCK", "Hint"))][:1])
+    hints = [part for part in parts if part.startswith("Hint")] + [part for part in parts if part.startswith("In progress")]
+    top = "".join(parts[:1] if "://" in question else []) + "".join([part for part in alarms + hints if part.startswith(("STUCK", "Hint", "In progress"))][:1])
     top = re.sub(r"(?m)^    \|.*", "", top.replace(case.namespace, "NAMESPACE"))
     return bool(alarms) != case.hint and bool(re.search(case.expected, top, re.S))
 

@@ -19,7 +19,7 @@ CASES = []
 def case(name, truth, expected, *objects, ask="deployment/web", then=(), hint=False):
     """expected: a pattern for the first finding without its log lines, or HEALTHY. ask: questions, joined by commas.
 
-    then: kubectl commands, "visit PATH" or "sleep SECONDS". hint: a hint is expected instead of an alarm.
+    then: kubectl commands, "visit PATH" or "sleep SECONDS". hint: a hint, or "In progress", is expected instead of an alarm.
     """
     CASES.append(SimpleNamespace(name=name, truth=truth, expected=expected, objects=objects, questions=ask.split(","), then=then, hint=hint))
 

@@ -15,7 +15,7 @@ case("https-backend", "backend-protocol is HTTPS for a plain server", "backend-p
 case("auth-secret", "the Secret for basic authentication is missing", "users", *backend("web"), ingress(annotations=f"{NGINX}auth-type: basic, {NGINX}auth-secret: users"), ask="ingress/web")
 case("empty-site", "an emptyDir hides the site, so nginx answers 403", "403.*hides", workload("", "image: 'nginx:1', " + mount("/app/html"), SCRATCH), service(), ingress(),
      then=[ROLLED_OUT, "visit /"], ask="http://NAMESPACE.test/,deployment/web", hint=True)
-case("own-resolver", "nginx's resolver ignores the search list", r"api.NAMESPACE.svc.cluster.local", *backend(), service(), ingress(),
+case("own-resolver", "nginx's resolver ignores the search list", "could not be resolved.*resolver 10", *backend(), service(), ingress(),
      settings({"default.conf": "server { listen 8080; resolver 10.96.0.10; location / { set $api http://api; proxy_pass $api; } }"}),
      workload("", "image: 'nginx:1', " + mount("/app/conf.d"), volume()), then=[ROLLED_OUT, "visit /"], ask="http://NAMESPACE.test/,deployment/web,")
 case("silent-502", "only the ingress controller sees that every request fails", "real requests.*answers 502",

@@ -2,9 +2,10 @@
 from programs import *
 
 case("job-sidecar", "the second container never ends", "container helper keeps running", job("true", beside=[container(name="helper")]), ask="job/task")
-case("init-file", "it waits for a later container", "starts only after", workload("touch /d/go", init=[container("until [ -f /d/go ]; do sleep 5; done", name="wait")]))
+case("init-file", "it waits for a later container", "waits for its init container.*until . -f /d/go", workload("touch /d/go", init=[container("until [ -f /d/go ]; do sleep 5; done", name="wait")]),
+     hint=True)
 case("endless-hook", "postStart never returns", "postStart", workload(SERVE, "lifecycle: {postStart: {exec: {command: [tail, -f, /dev/null]}}}"))
-case("endless-job", "the Job is a server", "never ends", job(SERVE), ask="job/task")
+case("endless-job", "the Job is a server", "never to end", job(SERVE), ask="job/task")
 case("server-as-init", "an init container is a server", "restartPolicy: Always", workload(IDLE, init=[container(name="proxy")]))
 case("job-deadline", "the deadline is shorter than the work", "activeDeadlineSeconds", job("sleep 100", spec="activeDeadlineSeconds: 10"), ask="job/task")
 case("cron-hung-run", "a run that hangs holds back all later ones", "Forbid|concurrencyPolicy|JobAlreadyActive",

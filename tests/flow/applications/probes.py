@@ -3,7 +3,7 @@ from programs import *
 
 case("probe-port", "the probe asks the wrong port", "uses port 80, but the pod listens on port 8080",
      workload(SERVE, "readinessProbe: {httpGet: {port: 80}, periodSeconds: 2}"))
-case("probe-file", "the probe looks for another file", "/tmp/ready, which the probe", workload("touch /tmp/up; " + IDLE, probe("exec: {command: [cat, /tmp/ready]}")))
+case("probe-file", "the probe looks for another file", "can't open '/tmp/ready'.*touch /tmp/up", workload("touch /tmp/up; " + IDLE, probe("exec: {command: [cat, /tmp/ready]}")))
 case("early-liveness", "the liveness probe kills a slow start", "killed before it listens.*startupProbe",
      workload("sleep 60; " + SERVE, "livenessProbe: {httpGet: {port: 8080}, periodSeconds: 2}"))
 case("probe-path", "the probe's path does not exist", "does not serve the probe's path", workload(SERVE, "readinessProbe: {httpGet: {path: /healthz, port: 8080}, periodSeconds: 2}"))
@@ -12,7 +12,7 @@ case("probe-https", "the probe uses HTTPS", "scheme to HTTP\\b", workload(SERVE,
 case("liveness-backend", "the liveness probe depends on a backend that is off", "Deployment api.*(none|scaled to 0)", workload(name="api", spec="replicas: 0"), service("api"),
      workload(SERVE, probe("exec: {command: [wget, -qO-, 'http://api/']}", "liveness")))
 case("probe-login", "the probe's path needs a password", "requires authentication", workload("echo /:a:b >/etc/httpd.conf; " + SERVE, READY))
-case("allowed-hosts", "Django refuses the pod's address as the probe's Host", "Host header.*httpHeaders",
+case("allowed-hosts", "Django refuses the pod's address as the probe's Host", "Invalid HTTP_HOST.*ALLOWED_HOSTS=",
      workload("", "image: 'django:1', " + env(ALLOWED_HOSTS="shop.example") + ", " + probe("httpGet: {port: 8000}")))
 case("foreign-readiness-gate", "no controller sets the readiness gate", "readiness ?[Gg]ate|target-health", service(),
      workload(SERVE, READY, "readinessGates: [{conditionType: target-health.elbv2.k8s.aws/web}]"), ask="service/web")

@@ -9,7 +9,7 @@ case("rollout-affinity", "the old pods fill both nodes", "blocks itself.*maxUnav
 case("rollout-quota", "the quota leaves no room for a surge", "blocks itself", workload(),
      then=[ROLLED_OUT, "create quota one --hard=pods=1", "wait quota/one --for=jsonpath={.status.used.pods}=1", "rollout restart deployment/web"])
 case("hpa-requests", "the autoscaler needs a CPU request", "resources.requests.cpu", workload(), then=["autoscale deployment/web --max=3"], ask="hpa/web")
-case("cpu-unit", "500 cores were not meant", "500m", workload(SERVE, "resources: {requests: {cpu: 500}}"))
+case("cpu-unit", "500 cores were not meant", "requests 500, and the node has", workload(SERVE, "resources: {requests: {cpu: 500}}"))
 case("dumped-node", "nodeName was copied from another cluster", "node old-node, which does not exist", workload(pod="nodeName: old-node"))
 case("raised-memory", "the new request fits nowhere", r"\A(?!.*blocks itself).*too little memory", workload(), then=[ROLLED_OUT, "set resources deployment/web --limits=memory=900Gi"])
 case("no-zones", "the nodes have no zone", "no label topology.kubernetes.io/zone",

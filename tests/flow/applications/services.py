@@ -5,7 +5,7 @@ case("wide-selector", "the selector also matches a worker", "selector of Service
      workload(SERVE, READY), workload(IDLE, name="worker", app="web"), service(), ingress(), ask=EVERY_WAY)
 case("unpublished", "nothing on this computer forwards the port", "This computer cannot connect",
      workload(), service(port="port: 80, targetPort: 8080, nodePort: 30071", spec="type: NodePort"), ask="http://127.0.0.2:30071/")
-case("two-programs", "both workloads answer", "both admin and web", *backend("web"), workload("httpd -f -p 8080", name="admin", app="web"), ask="service/web")
+case("two-programs", "both workloads answer", "both admin and web", *backend("web"), workload("httpd -f -p 8080", name="admin", app="web"), ask="service/web", hint=True)
 case("short-alias", "externalName is not a full name", "full name", thing("v1", "Service", "api", "spec: {type: ExternalName, externalName: kube-dns.kube-system}"),
      workload(polls("http://api:9153/"), "", QUICK_DNS))
 case("loopback", "the server binds 127.0.0.1", "only on localhost", workload("httpd -f -p 127.0.0.1:8080"), service(), ask="service/web")

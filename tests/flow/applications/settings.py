@@ -5,14 +5,14 @@ case("stale-config", "the ConfigMap changed after the start", "ConfigMap setting
      settings({"COLOR": "red"}), workload(SERVE, "envFrom: [{configMapRef: {name: settings}}]"),
      then=[ROLLED_OUT, "exec deployment/web -- sleep 1", """patch configmap settings -p '{"data":{"COLOR":"blue"}}'"""])
 case("variable-order", "$(HOST) is defined too late", "not defined earlier", workload(IDLE, env(URL="x/$(HOST)", HOST="a")))
-case("env-file", "the variables are lines of one key", "from-env-file", settings({"app.env": "MODE=a\n"}), workload(": ${MODE:?}", FROM_SETTINGS))
-case("quoted-value", "the value has quotes", "includes quotes", workload("httpd -f -p $PORT", env(PORT='"8080"')))
-case("search-path", "PATH cannot be extended", "replaces the image's PATH", workload(IDLE, env(PATH="$PATH:/opt")))
+case("env-file", "the variables are lines of one key", "MODE: parameter not set.*variable app.env=MODE", settings({"app.env": "MODE=a\n"}), workload(": ${MODE:?}", FROM_SETTINGS))
+case("quoted-value", "the value has quotes", "PORT=.8080.,", workload("httpd -f -p $PORT", env(PORT='"8080"')))
+case("search-path", "PATH cannot be extended", "not found in .PATH.*PATH=.PATH", workload(IDLE, env(PATH="$PATH:/opt")))
 case("optional-typo", "an optional ConfigMap is missing", "optional: true hides", workload("cat /c/a", mount("/c"), volume("configMap: {name: nosuch, optional: true}")))
 case("secret-key", "the Secret has another key", "keys are: pass", secret(**{"pass": "x"}), workload(IDLE, "env: [{name: A, valueFrom: {secretKeyRef: {name: private, key: pw}}}]"))
 case("service-link", "REDIS_PORT is set by the Service", "enableServiceLinks", *backend("redis"),
      workload('case $REDIS_PORT in *[!0-9]*) echo "invalid port: $REDIS_PORT"; exit 1;; esac; ' + IDLE))
-case("dollar-args", "$PORT is not expanded without a shell", r"\$\(NAME\)", workload("", "command: [httpd, -f, -p, $PORT], " + env(PORT="8080")))
+case("dollar-args", "$PORT is not expanded without a shell", "bad address '.PORT'", workload("", "command: [httpd, -f, -p, $PORT], " + env(PORT="8080")))
 case("variable-typo", "the variable has another name", "DATABASE_URL.*DATABASE_URI", workload(': "${DATABASE_URL:?}"; sleep 9999', env(DATABASE_URI="x")))
 case("secret-newline", "the password ends with a newline", "authentication failed.*of the Secret db", thing("v1", "Secret", "db", "data: {PASSWORD: b3Blbgo=}"),
      workload('[ "$PASSWORD" = open ] || { echo password authentication failed; exit 1; }', "envFrom: [{secretRef: {name: db}}]"))
