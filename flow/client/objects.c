@@ -37,6 +37,11 @@ bool is_owned_by(const cJSON *object, const cJSON *owner)
     return false;
 }
 
+long long revision_of(const cJSON *object)
+{
+    return strtoll(json_str_or(object, "metadata.resourceVersion", "0"), NULL, 10);
+}
+
 bool is_being_deleted(const cJSON *object)
 {
     return json_str(object, "metadata.deletionTimestamp") != NULL;
@@ -82,6 +87,15 @@ const cJSON *find_object(const cJSON *list, const char *name)
             return object;
     }
     return NULL;
+}
+
+cJSON *names_of(const cJSON *list)
+{
+    cJSON *names = cJSON_CreateArray();
+    const cJSON *object;
+    cJSON_ArrayForEach (object, list)
+        json_append_str(names, name_of(object));
+    return names;
 }
 
 cJSON *set_kind_from_list(cJSON *item, const cJSON *list)

@@ -13,6 +13,7 @@ const char *kind_of(const cJSON *object);
 bool group_is_custom(const char *group);
 bool is_custom_object(const cJSON *object); /* or a reference with an apiVersion */
 bool is_owned_by(const cJSON *object, const cJSON *owner);
+long long revision_of(const cJSON *object); /* its resourceVersion; 0 for NULL */
 bool is_being_deleted(const cJSON *object);
 bool pod_has_ended(const cJSON *pod);
 /* Is the string at this path one of these, joined by commas? */
@@ -24,6 +25,7 @@ int64_t seconds_at(const cJSON *object, const char *path); /* a timestamp; 0 if 
 const cJSON *first_at(const cJSON *object, const char *path);
 /* The object with this name in a list, or NULL. */
 const cJSON *find_object(const cJSON *list, const char *name);
+cJSON *names_of(const cJSON *list); /* a new array */
 /* The API leaves kind and apiVersion out of a list's items. Returns the item. */
 cJSON *set_kind_from_list(cJSON *item, const cJSON *list);
 void free_json(void *json); /* for strmap_clear() */

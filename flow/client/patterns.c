@@ -26,8 +26,7 @@ static const pcre2_code *code_of(struct pattern *pattern)
     return pattern->code;
 }
 
-/* Sets bounds to the start and the end of the first match from bounds[1] on. */
-static bool next_match(struct pattern *pattern, const char *text, size_t length, size_t bounds[2])
+bool pattern_next(struct pattern *pattern, const char *text, size_t length, size_t bounds[2])
 {
     pcre2_match_data *data = pcre2_match_data_create(1, NULL);
     bool found = data && pcre2_match(code_of(pattern), (PCRE2_SPTR)text, length, bounds[1],
@@ -40,14 +39,14 @@ static bool next_match(struct pattern *pattern, const char *text, size_t length,
 
 bool pattern_test(struct pattern *pattern, const char *text)
 {
-    return next_match(pattern, text, strnlen(text, TEXT_MAX), (size_t[2]){0});
+    return pattern_next(pattern, text, strnlen(text, TEXT_MAX), (size_t[2]){0});
 }
 
 char *pattern_replace(struct pattern *pattern, const char *text, const char *replacement)
 {
     struct buf out = {0};
     size_t bounds[2] = {0}, copied = 0, length = strlen(text);
-    for (; next_match(pattern, text, length, bounds); copied = bounds[1]) {
+    for (; pattern_next(pattern, text, length, bounds); copied = bounds[1]) {
         buf_add(&out, text + copied, bounds[0] - copied);
         buf_adds(&out, replacement);
     }

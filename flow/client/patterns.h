@@ -17,6 +17,8 @@ struct pattern {
 };
 #define PATTERN(name, text) static struct pattern name = {.source = (text)}
 bool pattern_test(struct pattern *pattern, const char *text);
+/* Sets bounds to the start and the end of the first match from bounds[1] on. */
+bool pattern_next(struct pattern *pattern, const char *text, size_t length, size_t bounds[2]);
 /* Replaces every match. The caller frees the result. */
 char *pattern_replace(struct pattern *pattern, const char *text, const char *replacement);
 

@@ -8,7 +8,7 @@
 #include "common/json/json_limits.h"
 #include "common/program/component.h"
 #include "flow/client/objects.h"
-#include "flow/client/redact.h"
+#include "flow/client/mask.h"
 #include "flow/client/url.h"
 
 #define KIND "FlowRecording"
@@ -125,14 +125,37 @@ struct recording *recording_read(const char *file, struct error **err)
     return recording;
 }
 
+static void mask_member(const struct mask *mask, cJSON *answer, const char *path)
+{
+    cleanup_free char *masked =
+        json_str(answer, path) ? mask_message(mask, json_str(answer, path)) : NULL;
+    if (masked)
+        json_set_str(answer, path, masked);
+}
+
+void recording_mask(struct recording *recording)
+{
+    cleanup_mask struct mask mask = {0};
+    STRMAP_EACH (entry, &recording->answers)
+        mask_learn(&mask, entry->key, json_get(entry->value, "json"));
+    STRMAP_EACH (entry, &recording->answers)
+        mask_learn_log(&mask, json_str_or(entry->value, "text", ""));
+    STRMAP_EACH (entry, &recording->answers) {
+        mask_answer(&mask, entry->key, json_get(entry->value, "json"));
+        mask_member(&mask, entry->value, "text");
+        mask_member(&mask, entry->value, "error.message");
+    }
+}
+
 /* One answer is on each line, so that people can search the file and delete what is private. */
-bool recording_write(const struct recording *recording, const char *file, struct error **err)
+bool recording_write(struct recording *recording, const char *file, struct error **err)
 {
     struct stat status;
     if (lstat(file, &status) == 0 && !S_ISREG(status.st_mode)) {
         error_setf(err, "cannot save to %s: it is not a regular file", file);
         return false;
     }
+    recording_mask(recording);
     cleanup_buf struct buf text = {0};
     json_print(recording->header, &text);
     text.len--; /* the closing brace */
@@ -160,12 +183,10 @@ void recording_add(struct recording *recording, const char *request, const struc
         json_set_int(answer, "error.code", failure->code);
         json_set_str(answer, "error.message", failure->message);
     } else if (json) {
-        redact_answer(request, json);
         json_set(answer, "json", json);
     } else {
         cleanup_free char *text = json_text_of_bytes(buf_str(body), body->len);
-        cleanup_free char *masked = redact_text(text);
-        json_set_str(answer, "text", masked);
+        json_set_str(answer, "text", text);
     }
 }
 

@@ -17,10 +17,12 @@ void recording_free(struct recording *recording); /* accepts NULL */
 struct recording *recording_parse(const char *text, size_t length, struct error **err);
 /* "-" is standard input. */
 struct recording *recording_read(const char *file, struct error **err);
-/* Replaces the file at once with one that only its owner can read. */
-bool recording_write(const struct recording *recording, const char *file, struct error **err);
+/* Reduces the answers to what may be shared; see mask.h. */
+void recording_mask(struct recording *recording);
+/* Masks the recording, and replaces the file at once with one that only its owner can read. */
+bool recording_write(struct recording *recording, const char *file, struct error **err);
 
-/* Keeps the first answer to a request, without credentials: the failure, or else the body. */
+/* Keeps the first answer to a request: the failure, or else the body. */
 void recording_add(struct recording *recording, const char *request, const struct buf *body,
                    const struct error *failure);
 /* Appends the answer's body, or fails as the request did. What was not recorded is forbidden. */

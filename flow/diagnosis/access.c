@@ -112,17 +112,12 @@ static void explain_denial(const struct container *container, cJSON *finding, co
 
 bool explain_token(const struct container *container, cJSON *finding, const char *log)
 {
-    if (strstr(log, "kubernetes.io/serviceaccount") &&
-        !container_mount_at(container, "/var/run/secrets/kubernetes.io/serviceaccount")) {
-        explain(finding, SAY("no-token"));
-        fix_pod(container, finding, "automountServiceAccountToken", cJSON_CreateTrue());
-        return true;
-    }
-    if (strstr(log, "system:anonymous")) {
-        explain(finding, SAY("no-token/anonymous"));
-        return true;
-    }
-    return false;
+    if (!strstr(log, "kubernetes.io/serviceaccount") ||
+        container_mount_at(container, "/var/run/secrets/kubernetes.io/serviceaccount"))
+        return false;
+    explain(finding, SAY("no-token"));
+    fix_pod(container, finding, "automountServiceAccountToken", cJSON_CreateTrue());
+    return true;
 }
 
 bool explain_access(const struct container *container, cJSON *finding, const char *log)

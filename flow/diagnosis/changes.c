@@ -4,7 +4,6 @@
  * Nothing records when an application worked, so a change counts if it is younger than the
  * workload, and at most a day older than the failure. */
 #include "common/base/timefmt.h"
-#include "flow/client/redact.h"
 #include "flow/diagnosis/examine.h"
 #include "flow/diagnosis/references.h"
 
@@ -19,13 +18,12 @@ struct survey {
     int64_t time;
 };
 
-static char *text_of(const char *path, const cJSON *value)
+static char *text_of(const struct survey *survey, const char *path, const cJSON *value)
 {
-    if (cJSON_IsString(value))
-        return redact_value(path, value->valuestring);
-    cleanup_json cJSON *copy = value ? json_dup(value) : NULL;
-    redact_answer("", copy);
-    return copy ? json_text(copy) : NULL;
+    cleanup_json cJSON *masked = mask_field(&survey->inquiry->mask, survey->object, path, value);
+    return cJSON_IsString(masked) ? mem_strdup(masked->valuestring)
+           : masked               ? json_text(masked)
+                                  : NULL;
 }
 
 /* Of two long values, shows the place where they begin to differ. */
@@ -48,7 +46,7 @@ static void add_change(struct survey *survey, const char *path, const cJSON *old
     if (survey->time < survey->since)
         return;
     cJSON *change = cJSON_CreateObject();
-    cleanup_free char *before = text_of(path, old), *after = text_of(path, new);
+    cleanup_free char *before = text_of(survey, path, old), *after = text_of(survey, path, new);
     int64_t age = survey->inquiry->now > survey->time ? survey->inquiry->now - survey->time : 0;
     json_set(change, "object", reference_to(survey->object));
     json_set_int(change, "secondsAgo", age);

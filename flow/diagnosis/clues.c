@@ -4,22 +4,6 @@
  * a cause is never more than likely. */
 #include <signal.h>
 #include "flow/diagnosis/targets.h"
-#include "flow/path/sockets.h"
-
-static bool explain_port(const struct container *container, cJSON *finding, const char *log)
-{
-    bool on_host = json_bool(container->pod, "spec.hostNetwork", false);
-    bool has_company = cJSON_GetArraySize(json_path(container->pod, "spec.containers")) > 1 ||
-                       json_path(container->pod, "spec.initContainers");
-    if (!pattern_occurs(log, "address (already )?in use|EADDRINUSE") || !(on_host || has_company))
-        return false;
-    cleanup_json cJSON *sockets = sockets_read(&container->inquiry->reader, container->pod);
-    cleanup_json cJSON *taken = sockets_describe(sockets);
-    explain(finding, SAY("port-conflict", ARG(onHost, on_host)));
-    if (first_at(sockets, "listening"))
-        add_detail(finding, SAY("port-conflict/ports", ARG(ports, taken)));
-    return true;
-}
 
 /* An emptyDir hides the image's files and is lost with the pod, which suits only scratch files. */
 static bool explain_read_only_root(const struct container *container, cJSON *finding,
@@ -69,8 +53,8 @@ bool explain_by_spec(const struct container *container, cJSON *finding,
                      const struct logged_error *error)
 {
     static bool (*const explainers[])(const struct container *, cJSON *, const char *) = {
-        explain_runtime_log, explain_command,   explain_token,         explain_port,
-        explain_settings,    explain_variables, explain_shared_memory, explain_read_only_root,
+        explain_runtime_log, explain_command,       explain_token,          explain_settings,
+        explain_variables,   explain_shared_memory, explain_read_only_root,
     };
     for (size_t i = 0; i < ARRAY_LEN(explainers); i++) {
         if (!explainers[i](container, finding, error->passage))

@@ -148,11 +148,6 @@ static int64_t managed_change(const cJSON *source, const char *key)
     return latest;
 }
 
-static long long revision_of(const cJSON *object)
-{
-    return strtoll(json_str_or(object, "metadata.resourceVersion", "0"), NULL, 10);
-}
-
 /* The kubelet keeps only the files of a whole volume up to date. */
 enum use { VARIABLES, SUB_PATH, VOLUME };
 

@@ -56,8 +56,10 @@ const struct log *container_log(const struct container *container, bool previous
             add_doubt(inquiry, SAY("node/no-logs", ARG(node, node)));
         return NULL;
     }
-    cleanup_free char *lines = json_text_of_bytes(buf_str(&text), text.len);
-    struct log *log = log_parse(lines);
+    cleanup_free char *lines = json_text_of_bytes(buf_str(&text), text.len),
+                      *masked = mask_message(&inquiry->mask, lines);
+    mask_learn_log(&inquiry->mask, masked);
+    struct log *log = log_parse(masked);
     strmap_put(&inquiry->logs, path.data, log);
     phrase_append(inquiry->checked, SAY("checked/logs"));
     return log;

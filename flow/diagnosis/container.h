@@ -64,7 +64,6 @@ void fix_pod(const struct container *container, cJSON *finding, const char *fiel
 /* medium may be NULL. */
 void fix_by_empty_dir(const struct container *container, cJSON *finding, const char *directory,
                       const char *medium);
-cJSON *shell_command(const char *line); /* a new [sh, -c, LINE] */
 
 /* --- startup.c, images.c --- */
 /* crun logs as JSON that it could not execute the program. */

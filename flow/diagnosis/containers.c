@@ -76,8 +76,10 @@ static void look_into(const struct container *container, cJSON *finding, const c
 
 /* --- probes --- */
 
-static void add_probe(cJSON *finding, const cJSON *probe)
+static void add_probe(const struct container *container, cJSON *finding, const cJSON *spec)
 {
+    cleanup_json cJSON *probe =
+        mask_field(&container->inquiry->mask, container->pod, "probe", spec);
     const cJSON *http = json_get(probe, "httpGet"), *word;
     const cJSON *port = http ? json_get(http, "port") : json_path(probe, "tcpSocket.port");
     cleanup_free char *number = json_text(port ? port : probe);
@@ -115,7 +117,7 @@ static cJSON *report_probe(const struct container *container, enum urgency urgen
     cleanup_free char *failure =
         plain_error(json_str_or(probe_failure(container, kind), "message", ""));
     add_detail(finding, QUOTE(failure));
-    add_probe(finding, probe_of(container, kind));
+    add_probe(container, finding, probe_of(container, kind));
     return finding;
 }
 
@@ -236,7 +238,7 @@ static bool check_probes(const struct container *container, int64_t uptime)
             SAY("startup-probe", ARG(role, container->title), ARG(container, container->name),
                 ARG(isOverdue, is_overdue), ARG(seconds, allowed)));
         add_detail(finding, QUOTE(json_str_or(probe_failure(container, kind), "message", "")));
-        add_probe(finding, probe);
+        add_probe(container, finding, probe);
         look_into(container, finding, kind, false);
         return true;
     }

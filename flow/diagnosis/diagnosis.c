@@ -64,12 +64,6 @@ static void examine_missing(struct inquiry *inquiry, const struct kind *kind, co
     follow_release(inquiry, object);
 }
 
-static void note_circumstances(struct inquiry *inquiry, const cJSON *object)
-{
-    if (is_being_deleted(inquiry_get(inquiry, "namespaces", NULL, namespace_of(object), NULL)))
-        add_note(inquiry, SAY("namespace-terminating/note", ARG(namespace, namespace_of(object))));
-}
-
 /* The verdict is the sentence after the summary, in the terminal and on the page. */
 static void summarize(cJSON *diagnosis, const struct phrase *summary)
 {
@@ -120,6 +114,7 @@ cJSON *diagnose(struct api *api, const struct kinds *kinds, const struct kind *k
     struct inquiry inquiry;
     inquiry_init(&inquiry, api, kinds);
     inquiry.may_fetch = inquiry.reader.may_vary = may_fetch;
+    mask_learn(&inquiry.mask, path, object);
     if (exists) {
         examine_asked(&inquiry, object);
     } else {
@@ -129,8 +124,9 @@ cJSON *diagnose(struct api *api, const struct kinds *kinds, const struct kind *k
         json_set_str(object, "metadata.name", name);
         examine_missing(&inquiry, kind, object);
     }
-    note_circumstances(&inquiry, object);
-    cJSON *diagnosis = conclude(&inquiry, object, exists);
+    if (is_being_deleted(inquiry_get(&inquiry, "namespaces", NULL, namespace_of(object), NULL)))
+        add_note(&inquiry, SAY("namespace-terminating/note", ARG(namespace, namespace_of(object))));
+    cJSON *diagnosis = mask_result(&inquiry.mask, conclude(&inquiry, object, exists));
     inquiry_clear(&inquiry);
     return diagnosis;
 }
@@ -181,7 +177,7 @@ cJSON *diagnose_all(struct api *api, const struct kinds *kinds, const char *name
         stuck += field_is(finding, "state", "stuck");
     summarize(diagnosis, SAY("summary/all", ARG(namespace, namespace), ARG(stuck, stuck)));
     json_set_str(diagnosis, "namespace", namespace);
-    return diagnosis;
+    return mask_result(&inquiry.mask, diagnosis);
 }
 
 /* The path may only show that pods are missing, or seem whole while the application is broken. */
@@ -260,5 +256,5 @@ cJSON *diagnose_url(struct api *api, const struct kinds *kinds, struct path_quer
     while (inquiry.failed_status && field_is(first, "cause", "certificate,missing-secret"))
         first = first->next;
     add_to_summary(path, first ? first : hint);
-    return path;
+    return mask_result(&inquiry.mask, path);
 }

@@ -19,12 +19,6 @@ const char *kind_of_hosts(struct inquiry *inquiry)
 void advise_on_host(struct inquiry *inquiry, cJSON *finding, const char *host,
                     const char *component)
 {
-    static const char *const advice[][2] = {
-        {"sandbox", "host/sandbox"}, {"kind", "host/kind"},     {"machines", "host/machine"},
-        {"other", "host/other"},     {"unseen", "host/unseen"},
-    };
-    const char *hosts = kind_of_hosts(inquiry);
-    for (size_t i = 0; i < ARRAY_LEN(advice); i++)
-        if (same_text(hosts, advice[i][0]))
-            advise(finding, SAY(advice[i][1], ARG(host, host), ARG(component, component)));
+    advise(finding, SAY("host", ARG(hosts, kind_of_hosts(inquiry)), ARG(host, host),
+                        ARG(component, component)));
 }

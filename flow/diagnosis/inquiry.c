@@ -14,6 +14,7 @@ static cJSON *ask_for_path(struct inquiry *inquiry, const char *path, int timeou
     cleanup_error struct error *err = NULL;
     cJSON *body =
         api_request(inquiry->api, &(struct api_call){.path = sent, .timeout_ms = timeout_ms}, &err);
+    mask_learn(&inquiry->mask, sent, body);
     cJSON *response = cJSON_CreateObject();
     cJSON *item;
     cJSON_ArrayForEach (item, json_get(body, "items"))
@@ -63,6 +64,7 @@ void inquiry_init(struct inquiry *inquiry, struct api *api, const struct kinds *
 
 void inquiry_clear(struct inquiry *inquiry)
 {
+    mask_clear(&inquiry->mask);
     strmap_clear(&inquiry->events, free_json);
     strmap_clear(&inquiry->answers, free_json);
     strmap_clear(&inquiry->responses, free_json);
@@ -93,6 +95,7 @@ static cJSON *read_once(struct inquiry *inquiry, const struct api_call *call, co
         return known ? known->value : NULL;
     cleanup_error struct error *err = NULL;
     cJSON *answer = api_request(inquiry->api, call, &err);
+    mask_learn(&inquiry->mask, call->path, answer);
     strmap_put(&inquiry->answers, call->path, answer);
     if (answer || !resource)
         return answer;
@@ -258,18 +261,13 @@ static bool event_matches(const cJSON *event, const struct event_filter *filter)
            (!field || strstr(json_str_or(event, "involvedObject.fieldPath", ""), field));
 }
 
-static long long version_of(const cJSON *event)
-{
-    return strtoll(json_str_or(event, "metadata.resourceVersion", "0"), NULL, 10);
-}
-
 const cJSON *inquiry_event(struct inquiry *inquiry, const cJSON *object, struct event_filter filter)
 {
     index_events(inquiry, *namespace_of(object) ? namespace_of(object) : "default");
     cleanup_free char *key = mem_printf("/%s", json_str_or(object, "metadata.uid", "none"));
     const cJSON *events = strmap_get(&inquiry->events, key), *event, *newest = NULL;
     cJSON_ArrayForEach (event, events)
-        if (event_matches(event, &filter) && version_of(event) >= version_of(newest))
+        if (event_matches(event, &filter) && revision_of(event) >= revision_of(newest))
             newest = event;
     return newest;
 }

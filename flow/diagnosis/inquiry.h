@@ -6,6 +6,7 @@
 #include "common/base/strmap.h"
 #include "common/base/text.h"
 #include "flow/client/kinds.h"
+#include "flow/client/mask.h"
 #include "flow/findings/evidence.h"
 #include "flow/findings/fix.h"
 #include "flow/findings/phrase.h"
@@ -26,7 +27,8 @@ struct visit {
 struct inquiry {
     struct api *api;
     const struct kinds *kinds;
-    int64_t now; /* fixed at the start, so that what has been read does not age in the cache */
+    int64_t now;      /* fixed at the start, so that what has been read does not age in the cache */
+    struct mask mask; /* learns from every answer */
     struct strmap answers;         /* by path; NULL for what could not be read */
     struct strmap logs;            /* by path; see container_log() */
     struct strmap missing;         /* the paths that were answered with 404 */

@@ -202,10 +202,6 @@ static void check_overrun(struct inquiry *inquiry, const cJSON *cron_job, const 
         report(inquiry, cron_job, HINT, NULL, SAY("schedule/overrun", ARG(job, name_of(job))));
     cite_event(finding, skipped);
     fix_name(finding, cron_job, "spec.jobTemplate.spec.activeDeadlineSeconds");
-    const cJSON *pod = cJSON_GetArrayItem(
-        inquiry_pods(inquiry, namespace_of(job), json_path(job, "spec.selector")), 0);
-    struct container container = container_in(inquiry, pod, first_at(pod, "spec.containers"));
-    add_log_lines(finding, pod ? container_log(&container, false) : NULL);
 }
 
 static const cJSON *latest_job(struct inquiry *inquiry, const cJSON *cron_job)

@@ -6,6 +6,8 @@
 #include "flow/path/port.h"
 #include "flow/path/sockets.h"
 
+enum { SMALL_MILLICORES = 100 };
+
 static const cJSON *handler_of(const cJSON *probe)
 {
     const cJSON *handler;
@@ -140,14 +142,6 @@ bool probe_awaits_command(const struct container *container, const cJSON *probe)
     return container_mentions(container, file ? file : path + (*path == '/'));
 }
 
-static void add_cpu_limit(const struct container *container, cJSON *finding)
-{
-    enum { SMALL_MILLICORES = 100 };
-    const char *limit = json_str(container->spec, "resources.limits.cpu");
-    if (limit && quantity_text_milli(limit) < SMALL_MILLICORES)
-        add_detail(finding, SAY("probe/cpu-limit", ARG(limit, limit)));
-}
-
 bool explain_probe(const struct container *container, cJSON *finding, const char *kind,
                    const char *failure, const struct logged_error *error)
 {
@@ -166,8 +160,10 @@ bool explain_probe(const struct container *container, cJSON *finding, const char
     };
     cleanup_free char *field = mem_printf("%sProbe", kind);
     const cJSON *probe = json_get(container->spec, field);
-    if (pattern_occurs(failure, "refused|deadline|timed? ?out"))
-        add_cpu_limit(container, finding);
+    const char *limit = json_str(container->spec, "resources.limits.cpu");
+    if (limit && quantity_text_milli(limit) < SMALL_MILLICORES &&
+        pattern_occurs(failure, "refused|deadline|timed? ?out"))
+        add_detail(finding, SAY("probe/cpu-limit", ARG(limit, limit)));
     /* The probe may be right, and the program unable to answer. */
     if (pattern_occurs(failure, "deadline|timed? ?out") && error->count > 1 &&
         !error->is_tolerated && explain_by_log(container, finding, error))

@@ -27,7 +27,7 @@ static bool belongs_to(const cJSON *object, const void *release)
            (name ? field_is(release, "metadata.labels.name", name) : hook != NULL);
 }
 
-static long revision_of(const cJSON *release)
+static long number_of(const cJSON *release)
 {
     return strtol(json_str_or(release, "metadata.labels.version", "0"), NULL, 10);
 }
@@ -47,7 +47,7 @@ static const cJSON *unfinished_release(struct inquiry *inquiry, const char *name
             continue;
         cJSON_ArrayForEach (later, all)
             if (json_equal_at(later, release, "metadata.labels.name") &&
-                revision_of(later) > revision_of(release))
+                number_of(later) > number_of(release))
                 break;
         if (!later)
             return release;
@@ -87,7 +87,7 @@ void examine_release(struct inquiry *inquiry, const cJSON *release)
               report(inquiry, release, urgency, NULL,
                      SAY("release", ARG(release, json_str(release, "metadata.labels.name")),
                          ARG(status, json_str(release, "metadata.labels.status")),
-                         ARG(revision, revision_of(release)), ARG(namespace, namespace_of(release)),
+                         ARG(revision, number_of(release)), ARG(namespace, namespace_of(release)),
                          ARG(waits, waits), ARG(age, time_human_duration(age, ago))));
     confirm_field(finding, release, "metadata.labels.status");
     if (!has_failed)

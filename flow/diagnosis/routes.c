@@ -92,17 +92,12 @@ static void examine_backend(struct inquiry *inquiry, const cJSON *ingress, const
 /* Returns whether it has reported. *class stays NULL if it cannot be read. */
 static bool check_class(struct inquiry *inquiry, const cJSON *ingress, const cJSON **class)
 {
-    const cJSON *classes = inquiry_list(inquiry, "ingressclasses.networking.k8s.io", NULL, NULL),
-                *item;
+    const cJSON *classes = inquiry_list(inquiry, "ingressclasses.networking.k8s.io", NULL, NULL);
     const char *name = json_str_or(
         ingress, "spec.ingressClassName",
         json_map_str(json_path(ingress, "metadata.annotations"), "kubernetes.io/ingress.class"));
-    cleanup_buf struct buf names = {0};
-    cJSON_ArrayForEach (item, classes) {
-        buf_printf(&names, "%s%s", names.len ? ", " : "", name_of(item));
-        if (name && same_text(name, name_of(item)))
-            *class = item;
-    }
+    cleanup_json cJSON *names = names_of(classes);
+    *class = name ? find_object(classes, name) : NULL;
     if (!classes || *class || json_path(ingress, "status.loadBalancer.ingress"))
         return false;
     cJSON *finding =
@@ -112,11 +107,11 @@ static bool check_class(struct inquiry *inquiry, const cJSON *ingress, const cJS
         confirm_absent(finding, "IngressClass", NULL, name);
     else
         confirm_field(finding, ingress, "spec.ingressClassName");
-    if (names.len) {
-        advise(finding, SAY("ingress-class/choose", ARG(classes, names.data)));
+    if (names->child) {
+        advise(finding, SAY("ingress-class/choose", ARG(classes, names)));
         fix_set(finding, ingress, ingress, "spec.ingressClassName",
                 cJSON_GetArraySize(classes) == 1 && json_path(ingress, "spec.ingressClassName")
-                    ? cJSON_CreateString(names.data)
+                    ? json_dup(names->child)
                     : NULL);
     } else
         advise(finding,

@@ -2,6 +2,7 @@
  * purpose. Otherwise the scheduler's message says which fields to look at, and node_fit.c says what
  * is wrong with each node. */
 #include "common/api/quantity.h"
+#include "flow/client/patterns.h"
 #include "flow/diagnosis/examine.h"
 #include "flow/diagnosis/references.h"
 
@@ -103,17 +104,6 @@ static bool check_queued(struct inquiry *inquiry, const cJSON *pod, const char *
     return true;
 }
 
-/* The scheduler's message without its remarks on preemption and, before 1.36, on ResourceClaims. */
-static char *reasons_in(const char *message)
-{
-    static const char *const remarks[] = {" no new claims to deallocate", " still not schedulable",
-                                          " preemption:"};
-    const char *end = NULL;
-    for (size_t i = 0; i < ARRAY_LEN(remarks) && !end; i++)
-        end = strstr(message, remarks[i]);
-    return mem_strndup(message, end ? (size_t)(end - message) : strlen(message));
-}
-
 static void report_no_fit(struct inquiry *inquiry, const cJSON *pod, const char *message)
 {
     const char *nominated = json_str(pod, "status.nominatedNodeName");
@@ -129,7 +119,9 @@ static void report_no_fit(struct inquiry *inquiry, const cJSON *pod, const char 
     confirm_part(finding, pod, condition_of(pod, "PodScheduled"));
     if (!finding)
         return;
-    cleanup_free char *reasons = reasons_in(message);
+    /* Without the remarks on preemption and, before 1.36, on ResourceClaims. */
+    PATTERN(remarks, " (no new claims to deallocate|still not schedulable|preemption:).*");
+    cleanup_free char *reasons = pattern_replace(&remarks, message, "");
     add_node_reasons(inquiry, finding, pod, verdicts_of(inquiry, pod));
     add_detail(finding, SAY("no-node-fits/scheduler", ARG(message, reasons)));
     advise_on(finding, reasons);

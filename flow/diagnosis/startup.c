@@ -123,7 +123,11 @@ bool explain_command(const struct container *container, cJSON *finding, const ch
         own > 2 ? match_group(words, 2) : match_group(json_get(container->spec, "args"), 2 - own);
     if (is_missing && strchr(first, ' ')) {
         explain(finding, SAY("command-words/one-item"));
-        fix_part(container, finding, list, "", count == 1 ? shell_command(first) : NULL);
+        cleanup_free char *line = mask_free_text(&container->inquiry->mask, "", first);
+        cJSON *shell = count == 1 ? json_split_commas("sh,-c") : NULL;
+        if (shell)
+            json_append_str(shell, line);
+        fix_part(container, finding, list, "", shell);
     } else if (count > 3 && pattern_occurs(command, "\\A\\S*sh -c ") && !strchr(script, ' ')) {
         explain(finding, SAY("command-words/split"));
     } else if (field_is(finding, "cause", "exits") && !*command) {

@@ -19,16 +19,6 @@ bool pod_uses_claim(const cJSON *pod, const char *claim)
     return false;
 }
 
-static void add_classes(struct inquiry *inquiry, cJSON *finding)
-{
-    cleanup_buf struct buf names = {0};
-    const cJSON *class;
-    cJSON_ArrayForEach (class, inquiry_list(inquiry, CLASSES, NULL, NULL))
-        buf_printf(&names, "%s%s", names.len ? ", " : "", name_of(class));
-    if (names.len)
-        add_detail(finding, SAY("unbound-claim/classes", ARG(classes, names.data)));
-}
-
 /* Adds why each volume of the claim's class is of no use. Returns whether one is usable. */
 static bool check_volumes(struct inquiry *inquiry, const cJSON *claim, cJSON *finding)
 {
@@ -105,7 +95,9 @@ static void report_no_volume(struct inquiry *inquiry, const cJSON *claim, const 
                              : report(inquiry, claim, STUCK, "controller-manager",
                                       SAY("unbound-claim/no-match", ARG(hasClass, *class)));
     check_volumes(inquiry, claim, finding);
-    add_classes(inquiry, finding);
+    cleanup_json cJSON *classes = names_of(inquiry_list(inquiry, CLASSES, NULL, NULL));
+    if (classes->child)
+        add_detail(finding, SAY("unbound-claim/classes", ARG(classes, classes)));
     advise(finding, SAY("unbound-claim/create", ARG(isMissing, missing)));
     fix_claim(inquiry, finding, claim, "spec.storageClassName");
     if (missing)

@@ -82,9 +82,10 @@ static void offer(struct lookup *lookup, int score, const struct phrase *supplie
         phrase_json(SAY("supplier", ARG(partner, lookup->partner), ARG(supplier, supplier)));
 }
 
-static char *shortened(const char *name, const char *value)
+static char *shortened(const struct lookup *lookup, const char *name, const char *value)
 {
-    cleanup_free char *masked = redact_value(name, value + strspn(value, " \t"));
+    cleanup_free char *masked =
+        mask_free_text(&lookup->container->inquiry->mask, name, value + strspn(value, " \t"));
     return mem_printf("%.*s%s", LINE_SHOWN, masked, strlen(masked) > LINE_SHOWN ? "..." : "");
 }
 
@@ -99,12 +100,12 @@ static void offer_variables(struct lookup *lookup)
         bool is_whole = value && strlen(value) > 1 && !is_common(value) &&
                         (strlen(value) > 2 || !isdigit((unsigned char)*value)) &&
                         has_word(lookup->text, value);
-        cleanup_free char *shown = value ? shortened(name, value) : NULL;
+        cleanup_free char *shown = value ? shortened(lookup, name, value) : NULL;
         int score = EXACT * (is_whole + has_word(lookup->text, name)) +
                     TELLING * (shown ? count_shared(lookup, shown) : 0) +
                     WEAK * count_shared(lookup, name);
-        score +=
-            EXACT * (is_login && (names_credential(name) || (shown && strstr(shown, REDACTED))));
+        score += EXACT *
+                 (is_login && (names_credential(name) || (shown && strstr(shown, REDACTED "@"))));
         score += TELLING * (!lookup->partner && pattern_occurs(name, "^https?_proxy$"));
         /* An address that is kept in a Secret cannot be compared. */
         score += WEAK * (!value && pattern_occurs(name, "(url|uri|dsn)$"));
@@ -152,7 +153,7 @@ static int best_statement(const struct lookup *lookup, const char *content, long
             best = score;
             *number = at;
             free(*statement);
-            *statement = shortened("", part);
+            *statement = shortened(lookup, "", part);
         }
     }
     return best;
@@ -258,12 +259,13 @@ static int offer_command(struct lookup *lookup, const cJSON *spec)
 static void offer_overview(struct lookup *lookup, const char *command)
 {
     cleanup_json cJSON *variables = container_environment(lookup->container);
-    cleanup_free char *line = shortened("", command);
+    cleanup_free char *line = shortened(lookup, "", command);
     cleanup_buf struct buf names = {0};
     const cJSON *variable;
     cJSON_ArrayForEach (variable, variables) {
-        cleanup_free char *value =
-            cJSON_IsString(variable) ? shortened(variable->string, variable->valuestring) : NULL;
+        cleanup_free char *value = cJSON_IsString(variable)
+                                       ? shortened(lookup, variable->string, variable->valuestring)
+                                       : NULL;
         list_add(&names, "%s%s%.60s", variable->string, value ? "=" : "", value ? value : "");
     }
     offer(lookup, WEAK * (*line != '\0'),

@@ -62,6 +62,14 @@ static void add_addresses(cJSON *targets, const char *text, const struct phrase 
     }
 }
 
+/* A part of a credential may look like an address, and would be shown and looked up as one. */
+static void add_configured(cJSON *targets, const struct container *container, const char *text,
+                           const struct phrase *source)
+{
+    cleanup_free char *shown = mask_free_text(&container->inquiry->mask, "", text);
+    add_addresses(targets, shown, source);
+}
+
 static void add_environment(cJSON *targets, const struct container *container)
 {
     cleanup_json cJSON *variables = container_environment(container);
@@ -78,7 +86,7 @@ static void add_environment(cJSON *targets, const struct container *container)
         if (stem && pattern_occurs(variable->valuestring, "\\A" HOST "\\z"))
             add_target(targets, variable->valuestring, port ? strtol(port, NULL, 10) : 0, source);
         else
-            add_addresses(targets, variable->valuestring, source);
+            add_configured(targets, container, variable->valuestring, source);
     }
 }
 
@@ -92,8 +100,8 @@ static void add_files(cJSON *targets, const struct container *container)
 
         for (const cJSON *file = first_at(map, "data"); file && count++ < FILES_MAX;
              file = file->next)
-            add_addresses(targets, cJSON_IsString(file) ? file->valuestring : "",
-                          SAY("source/file", ARG(map, name_of(map)), ARG(file, file->string)));
+            add_configured(targets, container, cJSON_IsString(file) ? file->valuestring : "",
+                           SAY("source/file", ARG(map, name_of(map)), ARG(file, file->string)));
     }
 }
 
@@ -134,9 +142,9 @@ static cJSON *configured_targets(const struct container *container, bool with_fi
     bool is_ready = json_bool(container->status, "ready", false);
     const struct phrase *in_command = SAY("source/command");
     add_environment(targets, container);
-    add_addresses(targets, command, in_command);
+    add_configured(targets, container, command, in_command);
     if (!is_ready && !pattern_occurs(probe, "localhost|127\\.0"))
-        add_addresses(targets, probe, SAY("source/probe"));
+        add_configured(targets, container, probe, SAY("source/probe"));
     if (strstr(command, "KUBERNETES_SERVICE_HOST"))
         add_target(targets, "kubernetes.default.svc", 443, in_command);
     if (with_files || !is_ready)

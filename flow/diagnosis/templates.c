@@ -70,10 +70,3 @@ void fix_by_empty_dir(const struct container *container, cJSON *finding, const c
     fix_pod(container, finding, "volumes[]", volume);
     fix_container(container, finding, "volumeMounts[]", mount);
 }
-
-cJSON *shell_command(const char *line)
-{
-    cJSON *command = json_split_commas("sh,-c");
-    json_append_str(command, line);
-    return command;
-}

@@ -119,19 +119,14 @@ static void report_traffic(struct inquiry *inquiry, const cJSON *route, const cJ
     cite_observed(finding, "ingress-controller", traffic->backend);
     add_other_ports(finding, service, json_get(traffic->backend, "port"));
     const cJSON *annotation;
-    cJSON_ArrayForEach (annotation, json_path(route, "metadata.annotations"))
+    cleanup_json cJSON *annotations = mask_field(&inquiry->mask, route, "metadata.annotations",
+                                                 json_path(route, "metadata.annotations"));
+    cJSON_ArrayForEach (annotation, annotations)
         if (annotation->string && text_after(annotation->string, "nginx."))
             add_detail(finding, SAY("supplier/annotation", ARG(name, annotation->string),
                                     ARG(value, annotation)));
     if (!is_refused)
         explain_failed_request(inquiry, finding, pod);
-    const char *setting = !field_is(route, "kind", "Ingress") ? NULL
-                          : is_refused && status == 413 ? INGRESS_ANNOTATION("proxy-body-size")
-                          : is_unanswered && status == 504
-                              ? INGRESS_ANNOTATION("proxy-read-timeout")
-                              : NULL;
-    if (setting && !json_get(finding, "reason"))
-        fix_name(finding, route, setting);
     add_own_changes(inquiry, finding, route);
 }
 

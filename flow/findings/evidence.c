@@ -1,8 +1,7 @@
 /* Evidence is a list in the finding, and appears in the JSON output as it is. Each item has a type,
- * a source and a value, in which credentials are masked. A cause is only as certain as the weakest
+ * a source and a value. A cause is only as certain as the weakest
  * item that it rests on; the others are context. */
 #include "flow/findings/evidence.h"
-#include "flow/client/redact.h"
 
 enum role { CONTEXT, CAUSE };
 #define UNCHECKED_TYPES "log,assumption"
@@ -23,7 +22,6 @@ static void add_field(cJSON *finding, enum role role, const cJSON *object, const
     json_set(evidence, "object", reference_to(object));
     json_set_str(evidence, "path", path);
     json_set(evidence, "value", value ? json_dup(value) : cJSON_CreateNull());
-    redact_answer("", evidence);
 }
 
 static void add_part(cJSON *finding, enum role role, const cJSON *object, const cJSON *part)

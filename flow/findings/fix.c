@@ -145,11 +145,11 @@ static cJSON *split_field(const char *field)
     return keys;
 }
 
-/* A command must neither show a credential, nor overwrite one with its mask from a recording. */
-static bool has_credential(const cJSON *value)
+/* A command must not write the mask of a value from a saved file. */
+static bool is_masked(const cJSON *value)
 {
-    cleanup_free char *text = json_text(value), *masked = redact_text(text);
-    return strstr(masked, REDACTED) != NULL;
+    cleanup_free char *text = json_text(value);
+    return strstr(text, REDACTED) != NULL;
 }
 
 void fix_set(cJSON *finding, const cJSON *object, const cJSON *parent, const char *field,
@@ -161,7 +161,7 @@ void fix_set(cJSON *finding, const cJSON *object, const cJSON *parent, const cha
     cleanup_json cJSON *keys = split_field(field);
     cJSON *fix = json_ensure_object(finding, "fix");
     json_set(fix, "object", reference_to(object));
-    if (owned && !has_credential(owned)) {
+    if (owned && !is_masked(owned)) {
         add_preconditions(fix, object, steps);
         cJSON_AddItemToArray(json_ensure_array(fix, "patch"),
                              make_operation(steps, parent, keys, owned));

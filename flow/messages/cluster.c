@@ -30,16 +30,6 @@ const struct message messages_for_cluster[] = {
      "is being deleted, and waits for a controller to remove {finalizer} from spec.finalizers.",
      "Check that this controller is running. The list is changed through the subresource finalize."},
     {"action/delete-contents", "delete its contents", NULL},
-    {"host/sandbox", NULL,
-     "Run `skiff status`. `skiff host-start {host?{host}|cp-1}` starts a host that is off, and `skiff host {host?{host}|cp-1} sv up {component}` a stopped service."},
-    {"host/kind", NULL,
-     "Check that the node's container runs (`docker ps -a`), then run `docker exec {host?{host}|HOST} skiff status`."},
-    {"host/machine", NULL,
-     "Check that {host?{host}|a control plane machine} is on. There, run `skiff status` as root, start the service skiff-{component}, and read its log."},
-    {"host/other", NULL,
-     "Check that {host?{host}|a control plane machine} is on and that its {component} runs ({component=kubelet?with systemd: `journalctl -u kubelet`|`kubectl -n kube-system get pods`})."},
-    {"host/unseen", NULL,
-     "Ask an administrator to check the {component} on {host?{host}|a control plane machine}."},
     {"duty", "waits for {component=kube-proxy?|the }{component}{host? on {host}} to {action}",
      NULL},
     {"component-down", "{waits}, but the {component} is not running.", NULL},
@@ -193,5 +183,11 @@ const struct message messages_for_cluster[] = {
     {"unbound-claim/node-name",
      "waits for the PersistentVolumeClaim {claim}, which is bound only when the scheduler places a pod (WaitForFirstConsumer), but nodeName bypasses the scheduler.",
      "Choose the node with a nodeSelector instead of nodeName."},
+    {"host", NULL,
+     "{hosts=sandbox?Run `skiff status`. `skiff host-start {host?{host}|cp-1}` starts a host that is off, and `skiff host {host?{host}|cp-1} sv up {component}` a stopped service.}"
+     "{hosts=kind?Check that the node's container runs (`docker ps -a`), then run `docker exec {host?{host}|HOST} skiff status`.}"
+     "{hosts=machines?Check that {host?{host}|a control plane machine} is on. There, run `skiff status` as root, start the service skiff-{component}, and read its log.}"
+     "{hosts=other?Check that {host?{host}|a control plane machine} is on and that its {component} runs ({component=kubelet?with systemd: `journalctl -u kubelet`|`kubectl -n kube-system get pods`}).}"
+     "{hosts=unseen?Ask an administrator to check the {component} on {host?{host}|a control plane machine}.}"},
     {0},
 };

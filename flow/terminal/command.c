@@ -6,6 +6,7 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "flow/client/printable.h"
+#include "flow/client/mask.h"
 #include "flow/diagnosis/diagnosis.h"
 #include "flow/messages/result.h"
 #include "flow/path/path.h"
@@ -114,8 +115,8 @@ static cJSON *read_history(const struct subject *subject, struct error **err)
 {
     cleanup_free char *path =
         kind_history_path(subject->kind, api_namespace(subject->api), subject->name);
-    return api_request(subject->api,
-                       &(struct api_call){.path = path, .timeout_ms = HISTORY_TIMEOUT_MS}, err);
+    return mask_steps(api_request(
+        subject->api, &(struct api_call){.path = path, .timeout_ms = HISTORY_TIMEOUT_MS}, err));
 }
 
 static void print_history(struct subject *subject, const cJSON *history, bool only_news,

@@ -46,7 +46,7 @@ static bool run_and_save(struct api *api, const struct options *options, struct 
     if (has_read && !write_failed)
         fprintf(
             stderr,
-            "Saved to %s. It has no Secret's values, but it has logs, ConfigMaps and variables: read it before you share it.\n",
+            "Saved to %s. It has names, messages and the ends of logs, which can contain anything that a program prints: read them before you share it.\n",
             options->save);
     recording_free(recording);
     return ok && !write_failed;

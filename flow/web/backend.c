@@ -4,6 +4,7 @@
 #include "flow/web/backend.h"
 #include <string.h>
 #include "common/base/mem.h"
+#include "flow/client/mask.h"
 #include "flow/diagnosis/diagnosis.h"
 #include "flow/messages/result.h"
 #include "flow/web/logs.h"
@@ -47,7 +48,7 @@ static bool answer_with(const struct question *q, cJSON *result)
 static bool ask_collector(const struct question *q, const char *path, struct error **err)
 {
     const struct api_call call = {.path = path, .timeout_ms = COLLECTOR_TIMEOUT_MS};
-    return answer_with(q, api_request(q->backend->api, &call, err));
+    return answer_with(q, mask_steps(api_request(q->backend->api, &call, err)));
 }
 
 static const struct kind *resolve_kind(const struct question *q, struct error **err)
@@ -86,7 +87,7 @@ static bool answer_steps(const struct question *q, struct error **err)
     const struct api_call call = {.path = path.data,
                                   .timeout_ms = 1000 * STEPS_WAIT_SECONDS + COLLECTOR_TIMEOUT_MS,
                                   .sticky = true};
-    return answer_with(q, api_request(q->backend->api, &call, err));
+    return answer_with(q, mask_steps(api_request(q->backend->api, &call, err)));
 }
 
 static bool answer_tree(const struct question *q, struct error **err)

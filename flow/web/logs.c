@@ -4,6 +4,7 @@
 #include "common/client/kube_client.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
+#include "flow/client/mask.h"
 
 enum {
     SOURCES_MAX = 16,
@@ -15,7 +16,8 @@ enum {
 
 struct source {
     struct api *api;
-    struct buf path, text;
+    struct buf pod_path, path, text;
+    struct mask mask;
     struct error *err;
     pthread_t thread;
     bool started;
@@ -32,15 +34,25 @@ static void *read_source(void *argument)
     struct source *source = argument;
     const struct api_call call = {.path = source->path.data, .timeout_ms = TIMEOUT_MS};
     api_stream(source->api, &call, add_bytes, &source->text, &source->err);
+    /* A program may log its own variables. */
+    cleanup_json cJSON *pod =
+        source->text.len
+            ? api_request(
+                  source->api,
+                  &(struct api_call){.path = source->pod_path.data, .timeout_ms = TIMEOUT_MS}, NULL)
+            : NULL;
+    mask_learn(&source->mask, source->pod_path.data, pod);
     return NULL;
 }
 
-static void build_path(struct buf *path, const char *namespace, const char *description)
+static void build_paths(struct source *source, const char *namespace, const char *description)
 {
     cleanup_free char *pod = mem_strdup(description);
     char *since = pod;
     strsep(&since, "/");
     const char *container = strsep(&since, "/");
+    struct buf *path = &source->path;
+    kube_path(&source->pod_path, "v1", "pods", namespace, pod, NULL);
     kube_path(path, "v1", "pods", namespace, pod, "log");
     buf_printf(path, "?timestamps=true&tailLines=%d&container=",
                since && *since ? LINES_MAX : FIRST_LINES);
@@ -59,9 +71,13 @@ static cJSON *finish_source(struct source *source)
     else
         read_source(source);
     cJSON *result = cJSON_CreateObject();
-    cleanup_free char *text = json_text_of_bytes(buf_str(&source->text), source->text.len);
-    json_set_str(result, source->err ? "error" : "text", source->err ? source->err->message : text);
+    cleanup_free char *text = json_text_of_bytes(buf_str(&source->text), source->text.len),
+                      *masked = mask_message(&source->mask, text);
+    json_set_str(result, source->err ? "error" : "text",
+                 source->err ? source->err->message : masked);
     error_free(source->err);
+    mask_clear(&source->mask);
+    buf_free(&source->pod_path);
     buf_free(&source->path);
     buf_free(&source->text);
     return result;
@@ -80,7 +96,7 @@ cJSON *logs_read(struct api *api, const char *namespace, const char *sources, st
     cJSON_ArrayForEach (description, descriptions) {
         struct source *source = &all[count++];
         source->api = api;
-        build_path(&source->path, namespace, description->valuestring);
+        build_paths(source, namespace, description->valuestring);
         source->started = thread_start(&source->thread, read_source, source);
     }
     cJSON *results = cJSON_CreateArray();

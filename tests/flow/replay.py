@@ -4,6 +4,7 @@ import gzip
 import json
 import os
 import sys
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
 from cases import Results, ask, is_right, select
@@ -24,6 +25,13 @@ def describe_data(answer):
     return lines, is_sound
 
 
+def saved_again(case, question, recording):
+    """The older recordings have whole objects, as a cluster has. Returns the answer from the reduced file that --save writes."""
+    with tempfile.TemporaryDirectory() as directory:
+        ask(case, question, "--load=-", f"--save={directory}/saved", stdin=recording)
+        return ask(case, question, f"--load={directory}/saved", "-ojson")
+
+
 def replay(case):
     recording = gzip.decompress(case.recording.read_bytes()).decode()
     right, text = True, ""
@@ -31,6 +39,9 @@ def replay(case):
         answer = ask(case, question, "--load=-", stdin=recording)
         data, is_sound = describe_data(ask(case, question, "--load=-", "-ojson", stdin=recording))
         right &= is_sound and is_right(case, question, answer)
+        reduced, _ = describe_data(saved_again(case, question, recording))
+        if reduced != data:
+            return False, f"{answer}{data}After --save and --load:\n{reduced}"
         text += f"$ kubectl flow {question}".strip() + f"\n{answer.strip()}\n{data}"
     if right and os.environ.get("UPDATE"):
         case.findings.write_text(text)

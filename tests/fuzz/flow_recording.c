@@ -30,6 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct kinds *kinds = kinds_discover(api, NULL);
     if (kinds)
         examine(api, kinds, match_group(json_path(loaded->header, "question.arguments"), 0));
+    recording_mask(saved);
     kinds_free(kinds);
     api_free(api);
     recording_free(saved);

@@ -8,7 +8,7 @@ case("no-shell", "&& without a shell", "echo a && sleep", workload("", "command:
 case("one-string", "the command is one string", "one item", workload("", "command: ['httpd -f -p 8080']"))
 case("script-mode", "the script is not executable", "defaultMode", settings({"run.sh": "#!/bin/sh\nsleep 9999\n"}),
      workload("", "command: [/s/run.sh], " + mount("/s"), volume()))
-case("same-port", "two containers use one port", "share their ports", workload(beside=[container(name="second")]))
+case("same-port", "two containers use one port", "already in use.*container app: .*-p 8080", workload(beside=[container(name="second")]))
 case("daemonizes", "the server goes into the background", "foreground", workload("httpd -p 8080"))
 case("no-bash", "the script needs bash", "lacks its interpreter /bin/bash", settings({"run": "#!/bin/bash\nsleep 9999\n"}),
      workload("", "command: [/s/run], " + mount("/s"), volume("configMap: {name: settings, defaultMode: 493}")))

@@ -9,7 +9,7 @@ case("harmless-then-typo", "a remark about a read-only file comes before the rea
 case("link-then-crash", "it uses DB_PORT as intended, and a migration fails", "No known cause.*price already exists", *backend("db"),
      workload("echo connected to $DB_PORT; echo 'migration 7: column price already exists'; exit 1"))
 case("writable-mount", "the log says read-only of a mount that is not", "No known cause", workload("echo 'open /d/db: read-only file system'; exit 1", mount("/d"), SCRATCH))
-case("changed-value", "it crashes since a ConfigMap was changed", "variable MODE=turbo.*ConfigMap settings.*fast -> turbo", settings({"MODE": "fast"}),
+case("changed-value", "it crashes since a ConfigMap was changed", "variable MODE=turbo.*ConfigMap settings.*data.MODE: [*]+ -> turbo", settings({"MODE": "fast"}),
      workload("[ $MODE = fast ] || { echo cannot run in $MODE; exit 1; }; " + SERVE, FROM_SETTINGS),
      then=[ROLLED_OUT, "sleep 2", """patch configmap settings -p '{"data":{"MODE":"turbo"}}'""", "delete pods --all"])
 case("protected-mode", "Redis refuses every other pod", "protected mode", *REDIS_AND_CLIENT)

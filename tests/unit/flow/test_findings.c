@@ -1,6 +1,5 @@
-/* Certainty, fixes, wording and the masking of credentials. */
+/* Certainty, fixes and wording. */
 #include "flow/client/objects.h"
-#include "flow/client/redact.h"
 #include "flow/findings/evidence.h"
 #include "flow/findings/fix.h"
 #include "flow/messages/catalog.h"
@@ -33,7 +32,7 @@ static const char *const fixes[][4] = {
     {OBJECT("Service"), "spec[a.b/c]", "2", "\"path\":\"/spec/a.b~1c\""},
     {OBJECT("Service"), "spec.list", "null", "\"op\":\"remove\""},
     {OBJECT("Service"), "spec.a", "\"it's\"", "\"it'\\''s\"}]'"},
-    {OBJECT("Service"), "spec.a", "\"db://me:secret@db\"", "no command"},
+    {OBJECT("Service"), "spec.a", "\"db://***@db\"", "no command"},
     {OBJECT("Pod"), "spec.dnsPolicy", "\"None\"", "no command"},
     {OBJECT("Service"), "spec.a", "1", "patch service/web "},
     {OBJECT_OF("b.example.com/v1", "Job"), "spec.a", "1", "patch job.b.example.com/web "},
@@ -76,32 +75,6 @@ START_TEST(arguments_are_not_templates)
 }
 END_TEST
 
-static const char *const answers[][2] = {
-    {"/api/v1/namespaces/a/secrets/kept",
-     "{\"metadata\":{\"name\":\"kept\",\"annotations\":{\"a\":\"hidden\"}},\"data\":{\"a\":\"hidden\"}}"},
-    {"/api/v1/secrets?limit=1",
-     "{\"items\":[{\"metadata\":{\"name\":\"kept\"},\"data\":{\"a\":\"hidden\"}}]}"},
-    {"",
-     "[{\"name\":\"PGPASSWORD\",\"value\":\"hidden\"},{\"name\":\"PASSWORD_FILE\",\"value\":\"kept\"}]"},
-    {"", "{\"args\":[\"--token\",\"hidden\",\"--password=hidden\",\"db://me:hidden@kept\"]}"},
-    {"",
-     "{\"data\":{\"API_KEY\":\"hidden\",\"app.yaml\":\"db:\\n  password: hidden\\n  host: kept\"}}"},
-    {"",
-     "{\"steps\":[{\"text\":\"hidden\",\"changes\":[{\"path\":\"kept.env[TOKEN].value\",\"old\":\"hidden\"}]}]}"},
-    {"", "{\"message\":\"password authentication failed for kept\"}"},
-    {"", "{\"data\":{\"BYPASS\":\"kept\"}}"},
-};
-
-START_TEST(credentials_are_masked)
-{
-    cleanup_json cJSON *answer = fix_value(answers[_i][1]);
-    redact_answer(answers[_i][0], answer);
-    cleanup_free char *text = json_text(answer);
-    ASSERT_HAS(text, "kept");
-    ASSERT_LACKS(text, "hidden");
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("findings");
@@ -111,7 +84,6 @@ int main(void)
     tcase_add_loop_test(all, a_fix_has_a_command_if_that_can_work, 0, ARRAY_LEN(fixes));
     tcase_add_loop_test(all, a_command_tests_the_item_that_an_index_means, 0, ARRAY_LEN(items));
     tcase_add_test(all, arguments_are_not_templates);
-    tcase_add_loop_test(all, credentials_are_masked, 0, ARRAY_LEN(answers));
     suite_add_tcase(suite, all);
     return suite_run(suite);
 }
