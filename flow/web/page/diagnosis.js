@@ -13,9 +13,14 @@ const DETAILS_SHOWN = 400;
  */
 const withCode = (text) => text.split(/`([^`]+)`/).map((part, i) => (i % 2 ? element('code', part) : part));
 
-/** @param {{advice?: string, fix?: Fix}} finding */
-export const adviceLines = ({ advice, fix }) => [
-  advice && element('p.advice', element('strong', 'What to do: '), ...withCode(advice)),
+/** @param {Advice} finding */
+export const adviceLines = ({ advice, adviceCertainty, fix }) => [
+  advice &&
+    element(
+      'p.advice',
+      element('strong', adviceCertainty === 'checked' ? 'What to do: ' : 'Possible fix: '),
+      ...withCode(advice),
+    ),
   fix && element('p.field', element('strong', 'Field: '), fix.text),
   fix?.command && element('pre.command', fix.command),
 ];
@@ -38,7 +43,8 @@ export const verdict = (level, word, text) =>
   element('p.verdict', withData(element('span.badge', word), { state: level }), element('span', text));
 
 /** @param {Finding} finding */
-export function findingBlock({ state: level, component, message, details, logs, advice, fix, count = 1 }) {
+export function findingBlock(finding) {
+  const { state: level, component, message, details, logs, count = 1 } = finding;
   const actor =
     level === 'hint'
       ? element('span.badge', 'Hint')
@@ -46,7 +52,7 @@ export function findingBlock({ state: level, component, message, details, logs, 
   const block = element(
     'div.finding',
     element('p', actor, ' ', message, count > 1 && element('span.muted', ` (and ${count - 1} more like it)`)),
-    ...adviceLines({ advice, fix }),
+    ...adviceLines(finding),
     ...detailLists(details),
     logs?.length ? element('pre', logs.join('\n')) : undefined,
   );
@@ -58,7 +64,7 @@ function verdictOf({ state: level, certainty, summary, findings }) {
   if (certainty === 'unknown') return verdict('unknown', 'Unknown', summary);
   const tone = level === 'ok' && certainty !== 'verified' ? 'unknown' : level;
   const line = verdict(tone, findings?.[0]?.intended ? 'As configured' : WORDS[level], summary);
-  line.append(element('span.aside', level === 'stuck' ? `cause ${certainty}` : certainty));
+  line.append(element('span.aside', certainty));
   return line;
 }
 

@@ -24,7 +24,7 @@ function podLine({ name, address, node, ready, problem }) {
 }
 
 /** @param {Hop} hop */
-function hopCard({ role, state: level, object, text, details, advice, pods, morePods }) {
+function hopCard({ role, state: level, object, text, details, advice, adviceCertainty, pods, morePods }) {
   const card = element(
     'li.hop',
     element('header', element('h3', role), withData(element('span.badge', WORDS[level]), { state: level })),
@@ -32,7 +32,7 @@ function hopCard({ role, state: level, object, text, details, advice, pods, more
     element('p', text),
     pods && element('ul.endpoints', ...pods.map(podLine), morePods ? element('li', `and ${morePods} more`) : undefined),
     list(details),
-    ...(level === 'warning' ? adviceLines({ advice }) : []),
+    ...(level === 'warning' ? adviceLines({ advice, adviceCertainty }) : []),
   );
   return withData(card, { state: level });
 }

@@ -113,11 +113,16 @@ interface Fix {
   command?: string;
 }
 
-interface Finding {
+interface Advice {
+  advice?: string;
+  adviceCertainty?: 'checked' | 'possible';
+  fix?: Fix;
+}
+
+interface Finding extends Advice {
   object: ObjectName;
   cause: string;
   certainty: Certainty;
-  fix?: Fix;
   intended?: boolean;
   state: string;
   component?: string;
@@ -126,7 +131,6 @@ interface Finding {
   message: string;
   details?: string[];
   logs?: string[];
-  advice?: string;
 }
 
 interface Diagnosis {
@@ -142,26 +146,23 @@ interface Diagnosis {
 }
 
 /** flow/path/path.h */
-interface Hop {
+interface Hop extends Advice {
   role: string;
   state: string;
   object?: ObjectName;
   text: string;
   details?: string[];
-  advice?: string;
   pods?: { name?: string; node?: string; address?: string; ready: boolean; problem?: string }[];
   morePods?: number;
 }
 
-interface RequestPath {
+interface RequestPath extends Advice {
   cause?: string;
-  fix?: Fix;
   hints: Finding[];
   certainty: Certainty;
   findings: Finding[];
   state: string;
   summary: string;
-  advice?: string;
   hops: Hop[];
   notes: string[];
 }

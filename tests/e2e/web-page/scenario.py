@@ -189,7 +189,8 @@ def the_logs_of_all_pods_are_merged_by_time(page):
 @check
 def a_wrong_image_is_named_as_the_cause(page):
     kubectl("set", "image", "deployment/my-nest-app", "app=skiff.local/my-nest-app:typo")
-    page.wait_for_text("#diagnosis", "^Stuck.*my-nest-app:typo.*What to do")
+    page.wait_for_text("#diagnosis", "^Stuck.*my-nest-app:typo.*(What to do|Possible fix): ")
+    assert page.texts("#diagnosis .verdict .aside")[0] in ("verified", "likely")
     page.wait_for_count(f'{OWN_PODS}[data-state="failing"]', 1)
     page.click(".row[data-failed]")
     keep_picture(page, "wrong-image")
@@ -198,6 +199,13 @@ def a_wrong_image_is_named_as_the_cause(page):
     page.press(Keys.ESCAPE)
     kubectl("rollout", "undo", "deployment/my-nest-app")
     page.wait_for_text("#diagnosis", "^Nothing stuck")
+
+
+@check
+def only_advice_that_was_checked_is_labelled_what_to_do(page):
+    labels = page.run("""return import(new URL('diagnosis.js', location.href)).then(({findingBlock}) =>
+        ['checked', 'possible', undefined].map((adviceCertainty) => findingBlock({advice: 'Wait.', adviceCertainty}).textContent.trim()))""")
+    assert labels == ["What to do: Wait.", "Possible fix: Wait.", "Possible fix: Wait."], labels
 
 
 @check
