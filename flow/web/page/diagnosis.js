@@ -1,5 +1,5 @@
 // Shows whether the chosen object is stuck, and why.
-import { byId, element, fillIfChanged, list, withData } from './dom.js';
+import { byId, element, fillIfChanged, find, list, setText, withData } from './dom.js';
 import { state } from './state.js';
 
 const WORDS = { ok: 'Nothing stuck', working: 'In progress', stuck: 'Stuck', gone: 'Gone' };
@@ -69,29 +69,22 @@ function verdictOf({ state: level, certainty, summary, findings }) {
 }
 
 /** @param {Diagnosis} diagnosis */
-const coverageOf = ({ state: level, checked, unchecked }) =>
-  level === 'ok' &&
-  element(
-    'p.coverage.muted',
-    `Checked: ${checked.join('; ')}.`,
-    unchecked.length > 0 && ` Not checked: ${unchecked.join('; ')}.`,
-  );
+const coverageOf = ({ checked, unchecked }) =>
+  `Checked: ${checked.join('; ')}.${unchecked.length ? ` Not checked: ${unchecked.join('; ')}.` : ''}`;
 
 export function drawDiagnosis() {
   const { value, failure } = state.diagnosis;
   const empty = !state.target && state.inventory.value;
-  fillIfChanged(byId('diagnosis'), [value, failure, Boolean(empty)], () => {
+  fillIfChanged(byId('verdict'), [value, failure, Boolean(empty)], () => {
     if (empty)
       return [element('p.muted', 'There is no workload to show yet. Create one with “kubectl create deployment”.')];
     if (!value)
       return [failure ? verdict('unknown', 'Unknown', failure.message) : element('p.verdict.muted', 'Checking…')];
-    return [
-      failure
-        ? verdict('unknown', 'Last known', value.summary)
-        : verdictOf(value),
-      ...[...value.findings, ...value.hints].map(findingBlock),
-      coverageOf(value),
-      list(value.notes, 'ul.notes'),
-    ];
+    return [failure ? verdict('unknown', 'Last known', value.summary) : verdictOf(value)];
   });
+  fillIfChanged(byId('findings'), value, () =>
+    value ? [...[...value.findings, ...value.hints].map(findingBlock), list(value.notes, 'ul.notes')] : [],
+  );
+  byId('coverage').hidden = value?.state !== 'ok';
+  setText(find(byId('coverage'), 'p'), value?.state === 'ok' ? coverageOf(value) : '');
 }

@@ -110,6 +110,17 @@ def the_page_follows_the_demo_as_it_is_deployed(page):
 
 
 @check
+def what_was_checked_is_folded_away_and_stays_open_once_opened(page):
+    page.wait_for_count("#diagnosis details:not([open])", 1)
+    page.click("#diagnosis summary", "What was checked")
+    choose(page, f"{NS}/Service/my-nest-app")
+    page.wait_for_text("#diagnosis", "^Nothing stuckService")
+    page.wait_for_text("#diagnosis details[open]", "Checked: the status")
+    page.click("#diagnosis summary", "What was checked")
+    choose(page, f"{NS}/Deployment/my-nest-app")
+
+
+@check
 def the_schedulers_step_shows_the_nodes_that_it_compared(page):
     page.click('.row[data-component="scheduler"]')
     page.wait_for_text("#explain", "gives the others a score")
