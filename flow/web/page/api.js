@@ -1,20 +1,23 @@
 // Requests to the page's own server.
 
 const TIMEOUT_MS = 30000;
+/** A quicker answer replaces the previous one without a sign, so that the page does not flicker. */
+const SLOW_MS = 2000;
 
 /**
  * Never throws. The answer's type is the caller's claim.
  * @param {string} name
  * @param {Record<string, string | undefined>} parameters
+ * @param {() => void} onSlow called if the answer takes long
  * @returns {Promise<Loaded<any>>}
  */
-export async function ask(name, parameters = {}) {
+export async function ask(name, parameters = {}, onSlow = () => {}) {
   const query = new URLSearchParams();
   for (const [key, value] of Object.entries(parameters)) {
     if (value) query.set(key, value);
   }
   const abort = new AbortController();
-  const timer = setTimeout(() => abort.abort(), TIMEOUT_MS);
+  const timers = [setTimeout(() => abort.abort(), TIMEOUT_MS), setTimeout(onSlow, SLOW_MS)];
   try {
     const response = await fetch(`api/${name}?${query}`, { signal: abort.signal });
     if (response.ok) return { value: await response.json() };
@@ -22,7 +25,7 @@ export async function ask(name, parameters = {}) {
   } catch {
     return { failure: { status: abort.signal.aborted ? 504 : 0, message: 'The page’s server did not answer.' } };
   } finally {
-    clearTimeout(timer);
+    timers.forEach(clearTimeout);
   }
 }
 

@@ -1,6 +1,6 @@
 // Shows whether the chosen object is stuck, and why.
 import { byId, element, fillIfChanged, find, list, setText, withData } from './dom.js';
-import { state } from './state.js';
+import { state, workloadsAreListed } from './state.js';
 
 const WORDS = { ok: 'Nothing stuck', working: 'In progress', stuck: 'Stuck', gone: 'Gone' };
 
@@ -42,6 +42,9 @@ function detailLists(details = []) {
 export const verdict = (level, word, text) =>
   element('p.verdict', withData(element('span.badge', word), { state: level }), element('span', text));
 
+/** @param {string} [last] the previous result */
+export const checkingVerdict = (last) => verdict('checking', 'Checking…', last ? `Last known: ${last}` : '');
+
 /** @param {Finding} finding */
 export function findingBlock(finding) {
   const { state: level, component, message, details, logs, count = 1 } = finding;
@@ -73,13 +76,13 @@ const coverageOf = ({ checked, unchecked }) =>
   `Checked: ${checked.join('; ')}.${unchecked.length ? ` Not checked: ${unchecked.join('; ')}.` : ''}`;
 
 export function drawDiagnosis() {
-  const { value, failure } = state.diagnosis;
-  const empty = !state.target && state.inventory.value;
-  fillIfChanged(byId('verdict'), [value, failure, Boolean(empty)], () => {
+  const { value, failure, slow } = state.diagnosis;
+  const empty = !state.target && workloadsAreListed();
+  fillIfChanged(byId('verdict'), [value, failure, slow, empty], () => {
     if (empty)
       return [element('p.muted', 'There is no workload to show yet. Create one with “kubectl create deployment”.')];
-    if (!value)
-      return [failure ? verdict('unknown', 'Unknown', failure.message) : element('p.verdict.muted', 'Checking…')];
+    if (slow || !(value || failure)) return [checkingVerdict(value?.summary ?? failure?.message)];
+    if (!value) return [verdict('unknown', 'Unknown', failure?.message ?? '')];
     return [failure ? verdict('unknown', 'Last known', value.summary) : verdictOf(value)];
   });
   fillIfChanged(byId('findings'), value, () =>

@@ -8,7 +8,7 @@ import { addViews, change, keyOf, setTarget, state, WORKLOAD_KINDS } from './sta
  * @param {Loaded<T>} answer
  * @returns {Loaded<T>}
  */
-function merged(old, answer) {
+export function merged(old, answer) {
   const refused = answer.failure?.status === 403 || answer.failure?.status === 404;
   return answer.failure && !refused ? { value: old.value, failure: answer.failure } : answer;
 }
@@ -32,7 +32,9 @@ async function loadComponents() {
 async function loadForTarget(name) {
   const { target } = state;
   if (!target) return;
-  const answer = await ask(name, { ...target });
+  const answer = await ask(name, { ...target }, () => {
+    if (state.target === target) change({ [name]: { ...state[name], slow: true } });
+  });
   if (state.target === target) change({ [name]: merged(/** @type {Loaded<unknown>} */ (state[name]), answer) });
   // A typed kind, such as "deploy", becomes the one that the server has resolved it to.
   const kind = state.diagnosis.value?.object.kind;

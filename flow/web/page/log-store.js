@@ -17,6 +17,7 @@ export class LogStore {
     /** @type {Map<string, string>} */
     this.errors = new Map();
     this.nextId = 0;
+    this.merged = false;
   }
 
   /** @param {string} source POD/CONTAINER */
@@ -53,5 +54,6 @@ export class LogStore {
   merge() {
     this.lines.sort((a, b) => Number(a.time > b.time) - Number(a.time < b.time) || a.id - b.id);
     this.lines = this.lines.slice(-LINES_KEPT);
+    this.merged = true;
   }
 }

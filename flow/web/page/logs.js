@@ -41,7 +41,8 @@ function drawLines() {
   if (atEnd) view.scrollTop = view.scrollHeight;
   const errors = [...store.errors].slice(0, ERRORS_SHOWN).map(([source, message]) => `${source}: ${message}`);
   fillIfChanged(byId('log-notes'), errors, () => [list(errors, 'ul.notes')]);
-  setText(byId('log-total'), `The last ${counted(lines.length, 'line')} of ${counted(targetPods().length, 'pod')}`);
+  const total = `The last ${counted(lines.length, 'line')} of ${counted(targetPods().length, 'pod')}`;
+  setText(byId('log-total'), store.merged ? total : 'Reading the logs…');
 }
 
 /** Reads the next batch of containers, in turn. */

@@ -1,6 +1,6 @@
 // Shows the path of a request, and traces it again while its tab is open.
 import { ask, repeat } from './api.js';
-import { adviceLines, findingBlock, verdict } from './diagnosis.js';
+import { adviceLines, checkingVerdict, findingBlock, verdict } from './diagnosis.js';
 import { byId, element, fillIfChanged, inputById, list, syncChildren, withData } from './dom.js';
 import { keyOf, objectsOf, state } from './state.js';
 
@@ -11,6 +11,8 @@ const WORDS = { ok: 'Works', broken: 'Broken', unknown: 'Unknown', warning: 'Not
 
 /** @type {{url: string, from?: string} | undefined} */
 let query;
+/** @type {Loaded<RequestPath>} */
+let result = {};
 let typed = false;
 let suggestedFor = '';
 let traceNow = () => {};
@@ -44,11 +46,12 @@ function verdictOf({ state: level, certainty, summary, findings }) {
 }
 
 /** @param {Loaded<RequestPath>} answer */
-function drawResult({ value, failure }) {
-  fillIfChanged(byId('path-result'), [value, failure], () => {
-    if (!value) return [verdict('unknown', 'Not traced', failure?.message ?? '')];
+function drawResult(answer) {
+  const { value, failure, slow } = (result = answer);
+  fillIfChanged(byId('path-result'), answer, () => {
+    if (!value) return [failure ? verdict('unknown', 'Not traced', failure.message) : checkingVerdict()];
     return [
-      verdictOf(value),
+      slow ? checkingVerdict(value.summary) : verdictOf(value),
       ...adviceLines(value),
       element('ol.hops', ...value.hops.map(hopCard)),
       ...[...value.findings.filter((finding) => finding.cause !== value.cause), ...value.hints].map(findingBlock),
@@ -60,12 +63,15 @@ function drawResult({ value, failure }) {
 async function trace() {
   const asked = query;
   if (!asked || state.tab !== 'path') return;
-  const answer = await ask('path', { ...asked, namespace: state.target?.namespace });
+  const answer = await ask('path', { ...asked, namespace: state.target?.namespace }, () => {
+    if (asked === query) drawResult({ value: result.value, slow: true });
+  });
   if (asked === query) drawResult(answer);
 }
 
 function submit() {
   query = { url: inputById('url').value.trim(), from: inputById('from').value.trim() };
+  drawResult({});
   traceNow();
 }
 

@@ -1,6 +1,6 @@
 // Chooses the object that the lower half of the page is about, and keeps it in the page's address.
 import { button, byId, fillIfChanged, element, inputById, setText, syncChildren } from './dom.js';
-import { change, keyOf, objectsOf, setTarget, state, WORKLOAD_KINDS } from './state.js';
+import { change, keyOf, objectsOf, setTarget, state, WORKLOAD_KINDS, workloadsAreListed } from './state.js';
 
 const ADD_ON_NAMESPACES = ['kube-system', 'ingress-nginx'];
 const OTHERS_SHOWN = 4;
@@ -20,7 +20,7 @@ const labelOf = ({ kind, namespace, name }) => `${kind} ${name}${namespace ? ` (
 
 /** @param {Summary[]} workloads */
 function chooseFirst(workloads) {
-  if (WORKLOAD_KINDS.some((kind) => state.inventory.value?.kinds[kind].access === 'unknown')) return;
+  if (!workloadsAreListed()) return;
   const own = workloads.find((workload) => workload.namespace === state.inventory.value?.namespace);
   const first = own ?? workloads.find((workload) => !ADD_ON_NAMESPACES.includes(workload.namespace)) ?? workloads[0];
   if (first) setTarget(first, true);

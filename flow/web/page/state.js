@@ -6,6 +6,7 @@ export const state = {
   components: {},
   tree: {},
   diagnosis: {},
+  problems: {},
   followsUser: true,
   tab: 'timeline',
   allSteps: false,
@@ -49,6 +50,9 @@ export function setTarget({ kind, namespace, name }, followsUser = false) {
 }
 
 export const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job'];
+
+export const workloadsAreListed = () =>
+  WORKLOAD_KINDS.every((kind) => (state.inventory.value?.kinds[kind].access ?? 'unknown') !== 'unknown');
 
 /** @param {...string} kinds */
 export const objectsOf = (...kinds) => kinds.flatMap((kind) => state.inventory.value?.kinds[kind].items ?? []);

@@ -119,11 +119,12 @@ function notes() {
   const { value, failure } = state.tree;
   if (failure?.status === 404) return ['The flow add-on is off, so no steps are recorded.'];
   if (failure) return [`The steps cannot be loaded: ${failure.message}`];
-  if (value && !value.steps.length)
+  if (!value) return state.target ? ['Loading the steps…'] : [];
+  if (!value.steps.length)
     return [
       'No steps are recorded for this object. Change it, for example with “kubectl scale”, and they appear here.',
     ];
-  return value?.gaps?.map((gap) => gap.message) ?? [];
+  return value.gaps?.map((gap) => gap.message) ?? [];
 }
 
 export function drawTimeline() {

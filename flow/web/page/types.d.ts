@@ -177,6 +177,8 @@ interface Failure {
 interface Loaded<T> {
   value?: T;
   failure?: Failure;
+  /** The next answer is overdue. */
+  slow?: boolean;
 }
 
 /** What the explanation panel is about. */
@@ -191,8 +193,8 @@ interface State {
   components: Loaded<Components>;
   tree: Loaded<Tree>;
   diagnosis: Loaded<Diagnosis>;
-  /** What is stuck anywhere; absent until it is known. */
-  problems?: Finding[];
+  /** The diagnosis of the whole cluster. */
+  problems: Loaded<Omit<Diagnosis, 'object'>>;
   showsProblems?: boolean;
   /** The object whose timeline, diagnosis and logs are shown. */
   target?: ObjectName;

@@ -1,5 +1,6 @@
 """Starts `kubectl flow --web` and a headless Chromium that shows its page."""
 import contextlib
+import json
 import os
 import re
 import shutil
@@ -56,6 +57,17 @@ class Browser:
         self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
                                     {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 700})
         self.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
+
+    def hold(self, *questions: str) -> None:
+        """From now on, and after a reload, the page gets no answer to these questions. Others that were held are answered."""
+        script = f"window.held = {json.dumps(questions)};" + """
+            window.realFetch ??= fetch;
+            window.fetch = async (url, options) => {
+                while (held.some((name) => url.startsWith(`api/${name}?`))) await new Promise((resolve) => setTimeout(resolve, 50));
+                return realFetch(url, options);
+            };"""
+        self.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": script})
+        self.run(script)
 
     def run(self, script: str, *arguments: Any) -> Any:
         return self.driver.execute_script(script, *arguments)

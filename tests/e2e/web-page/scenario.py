@@ -201,11 +201,12 @@ def the_logs_of_all_pods_are_merged_by_time(page):
 def a_wrong_image_is_named_as_the_cause(page):
     kubectl("set", "image", "deployment/my-nest-app", "app=skiff.local/my-nest-app:typo")
     page.wait_for_text("#diagnosis", "^Stuck.*my-nest-app:typo.*(What to do|Possible fix): ")
-    assert page.texts("#diagnosis .verdict .aside")[0] in ("verified", "likely")
+    page.wait_for_text("#diagnosis .verdict .aside", "^(verified|likely)$")
     page.wait_for_count(f'{OWN_PODS}[data-state="failing"]', 1)
     page.click(".row[data-failed]")
     keep_picture(page, "wrong-image")
     page.wait_for_text("#diagnosis .verdict", "the new version is not rolling out")
+    page.wait_for_text("#problems-toggle.broken", "problem")
     assert_in_view_on_a_laptop(page, "#diagnosis .advice", "wrong-image")
     page.press(Keys.ESCAPE)
     kubectl("rollout", "undo", "deployment/my-nest-app")
@@ -260,6 +261,7 @@ def a_leader_that_fell_silent_is_not_shown_beside_its_successor(page):
 def the_page_outlasts_the_apiservers(page):
     on_control_planes("sv", "down", "apiserver")
     page.wait_for_text("#notices", "The apiserver does not answer")
+    page.wait_for_text("#problems-toggle", "unknown|last known", 60)
     assert len(page.texts(OWN_PODS)) == 5
     on_control_planes("sv", "up", "apiserver")
     page.wait_for_text("#connection", "^live$")
@@ -412,6 +414,30 @@ def the_page_opens_on_a_server_that_fails_everyone_and_agrees_with_the_terminal(
             visitor.wait_for_text("#diagnosis", "^Stuck.*" + re.escape(messages[0]))
     finally:
         kubectl("delete", "namespace", own[1])
+
+
+@check
+def a_slow_answer_does_not_look_like_health(page):
+    page.hold("objects", "problems", "diagnosis", "tree", "path", "logs")
+    try:
+        page.driver.get(os.environ["PAGE"])
+        page.click("#problems-toggle", "Checking")
+        page.wait_for_text("#problems", "Checking")
+        page.wait_for_text("#diagnosis", "^Checking")
+        page.hold("problems", "diagnosis", "tree", "path", "logs")
+        choose(page, f"{NS}/Deployment/my-nest-app")
+        for tab, words in ("path", "Checking"), ("logs", "Reading"), ("timeline", "Loading"):
+            page.click(f"#{tab}-tab")
+            page.wait_for_text(f"#{tab}", words)
+        page.hold()
+        page.wait_for_text("#problems-toggle", r"^(No|\d+) problem")
+        page.wait_for_text("#diagnosis", "^Nothing stuck")
+        page.hold("problems", "diagnosis")
+        page.wait_for_text("#problems-toggle", "[Cc]hecking", 60)
+        page.wait_for_text("#diagnosis", "^Checking")
+        keep_picture(page, "checking")
+    finally:
+        page.hold()
 
 
 @check
