@@ -141,7 +141,7 @@ function continueTour() {
 
 export function startExplanation() {
   byId('tour').addEventListener('click', startTour);
-  byId('tour-back').addEventListener('click', () => goToStop(tourIndex() - 1));
+  byId('tour-back').addEventListener('click', () => goToStop(Math.max(0, tourIndex() - 1)));
   byId('tour-next').addEventListener('click', continueTour);
   byId('close').addEventListener('click', backToLive);
   addEventListener('keydown', (event) => event.key === 'Escape' && backToLive());

@@ -30,7 +30,13 @@ export function change(changes) {
   scheduled = true;
   requestAnimationFrame(() => {
     scheduled = false;
-    for (const draw of views) draw();
+    for (const draw of views) {
+      try {
+        draw();
+      } catch (error) {
+        console.error(error); // the other views are still drawn
+      }
+    }
   });
 }
 

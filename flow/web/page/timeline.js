@@ -120,6 +120,7 @@ function notes() {
   if (failure?.status === 404) return ['The flow add-on is off, so no steps are recorded.'];
   if (failure) return [`The steps cannot be loaded: ${failure.message}`];
   if (!value) return state.target ? ['Loading the steps…'] : [];
+  if (!value.steps.length && state.diagnosis.value?.state === 'gone') return ['No steps are recorded for this object.'];
   if (!value.steps.length)
     return [
       'No steps are recorded for this object. Change it, for example with “kubectl scale”, and they appear here.',
@@ -154,7 +155,7 @@ export function startTimeline() {
   });
   byId('episode').addEventListener('change', () => {
     const { value } = inputById('episode');
-    const newest = value === currentEpisodes()[currentEpisodes().length - 1].root.id;
+    const newest = value === currentEpisodes()[currentEpisodes().length - 1]?.root.id;
     change({ episode: newest ? undefined : value, subject: undefined, playing: false });
   });
   byId('all-steps').addEventListener('change', () => change({ allSteps: inputById('all-steps').checked }));

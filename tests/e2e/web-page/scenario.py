@@ -323,6 +323,35 @@ def values_of_variables_are_hidden_until_asked_for(page):
 
 
 @check
+def an_object_that_is_deleted_or_never_existed_is_shown_as_gone(page):
+    kubectl("create", "deployment", "brief", "--image=none", "--replicas=0")
+    choose(page, f"{NS}/Deployment/brief")
+    page.click(".row", "brief created")
+    kubectl("delete", "deployment/brief")
+    page.wait_for_text("#diagnosis", "^GoneDeployment brief")
+    page.wait_for_text("#episode", "brief deleted")
+    subprocess.run([os.environ["KUBECTL"], "-n", NS, "create", "deployment", "refused", "--image=none", "--replicas=-1"], capture_output=True)
+    choose(page, f"{NS}/Deployment/refused")
+    page.wait_for_text("#diagnosis", "^GoneDeployment refused")
+    page.wait_for_text("#diagnosis .finding", "replicas")
+    choose(page, f"{NS}/Deployment/never")
+    page.wait_for_text("#diagnosis", "^GoneDeployment never")
+    page.run("document.getElementById('episode').dispatchEvent(new Event('change'))")  # from a menu that was open when its steps went
+    the_browser_reported_no_error(page)
+    page.wait_for_text("#timeline-notes", r"^No steps are recorded for this object\.$")
+
+
+@check
+def two_quick_clicks_do_not_leave_the_tour(page):
+    page.click("#tour")
+    page.click("#tour-next")
+    page.wait_for_text("#explain .kicker", " 2 of")
+    page.run("const back = document.getElementById('tour-back'); back.click(); back.click()")
+    page.wait_for_text("#explain .kicker", " 1 of", 5)
+    page.press(Keys.ESCAPE)
+
+
+@check
 def a_thousand_pods_are_drawn_but_only_the_steps_in_view(page):
     deployment = json.loads(kubectl("get", "deployment/my-nest-app", "-o", "json"))
     deployment["metadata"] = {"name": "many"}
