@@ -1,11 +1,13 @@
 // Shows whether the chosen object is stuck, and why.
 import { byId, element, fillIfChanged, find, list, setText, withData } from './dom.js';
+import { kindAndName } from './format.js';
 import { state, workloadsAreListed } from './state.js';
 
 const WORDS = { ok: 'Nothing stuck', working: 'In progress', stuck: 'Stuck', gone: 'Gone' };
 
 /** Longer details, such as a runtime's error, are folded away. */
 const DETAILS_SHOWN = 400;
+const AFFECTED_SHOWN = 5;
 
 /**
  * Messages mark commands with backticks.
@@ -46,6 +48,13 @@ export const verdict = (level, word, text) =>
 export const checkingVerdict = (last) => verdict('checking', 'Checking…', last ? `Last known: ${last}` : '');
 
 /** @param {Finding} finding */
+export function affectedLine({ affects = [] }) {
+  const more = affects.length > AFFECTED_SHOWN && ` and ${affects.length - AFFECTED_SHOWN} more`;
+  const names = affects.slice(0, AFFECTED_SHOWN).map(kindAndName).join(', ');
+  return names && element('span.affects', `This also affects: ${names}`, more);
+}
+
+/** @param {Finding} finding */
 export function findingBlock(finding) {
   const { state: level, component, message, details, logs, count = 1 } = finding;
   const actor =
@@ -56,6 +65,7 @@ export function findingBlock(finding) {
     'div.finding',
     element('p', actor, ' ', message, count > 1 && element('span.muted', ` (and ${count - 1} more like it)`)),
     ...adviceLines(finding),
+    affectedLine(finding),
     ...detailLists(details),
     logs?.length ? element('pre', logs.join('\n')) : undefined,
   );

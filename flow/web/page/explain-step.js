@@ -1,6 +1,6 @@
 // The explanation of one step: what happened, why, how long it took, and what it changed.
 import { button, element, fill, withData } from './dom.js';
-import { clock, duration } from './format.js';
+import { clock, duration, kindAndName } from './format.js';
 import { actorName, actorOf, explainStep } from './glossary.js';
 import { isPrivate } from './private-values.js';
 import { aside, headline, shortObject } from './wording.js';
@@ -79,7 +79,7 @@ export function explainRow({ step, cause, hosts = [] }, writes) {
         step.type === 'phase' ? 'Part of' : 'Caused by',
         cause ? `${headline(cause)}${aside(cause) && ` (${aside(cause)})`}` : noCause,
       ],
-      ['Object', step.object && `${step.object.kind} ${step.object.name}`],
+      ['Object', step.object?.name ? kindAndName(step.object) : step.object?.kind],
       ['Sent by', step.user],
       ['Done by', `${step.component}${step.host ? ` on ${hosts.join(', ') || step.host}` : ''}`],
       ['Waited in a queue', step.queueUs !== undefined && duration(step.queueUs)],

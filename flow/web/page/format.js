@@ -1,4 +1,4 @@
-// Numbers and times as text.
+// Numbers, times and names as text.
 
 /** @param {number} microseconds */
 export function duration(microseconds) {
@@ -22,6 +22,12 @@ export const clock = (microseconds) => new Date(microseconds / 1000).toTimeStrin
  * @param {string} noun
  */
 export const counted = (count, noun) => `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+
+/** @param {{namespace?: string, name: string}} object */
+export const fullName = ({ namespace, name }) => (namespace ? `${namespace}/${name}` : name);
+
+/** @param {ObjectName} object */
+export const kindAndName = (object) => `${object.kind} ${fullName(object)}`;
 
 const collator = new Intl.Collator('en', { numeric: true });
 

@@ -82,7 +82,7 @@ function show({ step, cause, hosts = [] }) {
   for (const tile of lit) tile.classList.add('lit');
   if (!step) return;
   const actor = withData(element('span.actor', actorName(step)), { component: actorOf(step) });
-  fill(byId('caption'), actor, element('span.text', headline(step), element('span.aside', aside(step))));
+  fill(byId('caption'), actor, element('span.text', headline(step, true), element('span.aside', aside(step, true))));
 }
 
 function showNextLive() {

@@ -1,6 +1,6 @@
 // Draws the hosts with their components and pods.
 import { button, byId, element, find, keepTabStop, setText, syncChildren, useArrowKeys, withData } from './dom.js';
-import { byName, counted } from './format.js';
+import { byName, counted, fullName } from './format.js';
 import { COMPONENTS } from './glossary.js';
 import { CONTROL_PLANE, currentHosts, statusOf } from './hosts.js';
 import { belongsToTarget, change, keyOf, objectsOf, state } from './state.js';
@@ -23,12 +23,12 @@ function drawPods(group, pods) {
     const owner = workload?.split('/')[1] ?? '';
     const [stem, suffix] = name.startsWith(`${owner}-`) ? [owner, name.slice(name.lastIndexOf('-') + 1)] : [name, ''];
     const select = () => change({ subject: { type: 'pod', namespace, name } });
-    const made = button('.pod', select, element('span.stem', stem), element('span.suffix', suffix));
+    const made = button('.pod', select, element('span.namespace', namespace), element('span.stem', stem), element('span.suffix', suffix));
     made.tabIndex = -1;
     return made;
   };
   syncChildren(group, pods, keyOf, create, (chip, pod) => {
-    const label = `Pod ${pod.name} in ${pod.namespace}: ${pod.reason}`;
+    const label = `Pod ${fullName(pod)}: ${pod.reason}`;
     if (chip.title !== label) {
       chip.title = label;
       chip.setAttribute('aria-label', label);

@@ -2,6 +2,7 @@
 import { ask, repeat } from './api.js';
 import { adviceLines, checkingVerdict, findingBlock, verdict } from './diagnosis.js';
 import { byId, element, fillIfChanged, inputById, list, syncChildren, withData } from './dom.js';
+import { fullName } from './format.js';
 import { keyOf, objectsOf, state } from './state.js';
 
 const SUGGESTIONS_MAX = 200;
@@ -30,7 +31,7 @@ function hopCard({ role, state: level, object, text, details, advice, adviceCert
   const card = element(
     'li.hop',
     element('header', element('h3', role), withData(element('span.badge', WORDS[level]), { state: level })),
-    object && object.kind !== 'Pod' && element('p.name', object.name),
+    object && object.kind !== 'Pod' && element('p.name', fullName(object)),
     element('p', text),
     pods && element('ul.endpoints', ...pods.map(podLine), morePods ? element('li', `and ${morePods} more`) : undefined),
     list(details),

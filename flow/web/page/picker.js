@@ -1,5 +1,6 @@
 // Chooses the object that the lower half of the page is about, and keeps it in the page's address.
 import { button, byId, fillIfChanged, element, inputById, setText, syncChildren } from './dom.js';
+import { fullName, kindAndName } from './format.js';
 import { change, keyOf, objectsOf, setTarget, state, WORKLOAD_KINDS, workloadsAreListed } from './state.js';
 
 const ADD_ON_NAMESPACES = ['kube-system', 'ingress-nginx'];
@@ -14,9 +15,6 @@ function parseKey(key) {
   if (!name || !kind) return undefined;
   return { kind, name, namespace: namespace ?? state.target?.namespace ?? state.inventory.value?.namespace };
 }
-
-/** @param {Summary} workload */
-const labelOf = ({ kind, namespace, name }) => `${kind} ${name}${namespace ? ` (${namespace})` : ''}`;
 
 /** @param {Summary[]} workloads */
 function chooseFirst(workloads) {
@@ -34,7 +32,7 @@ function drawOthersInTrouble(workloads) {
   const shown = troubled.slice(0, OTHERS_SHOWN);
   fillIfChanged(byId('others'), [shown, troubled.length], () => [
     shown.length > 0 && 'Also not ready:',
-    ...shown.map((w) => button('.link', () => setTarget(w), `${w.name} ${w.ready}/${w.wanted}`)),
+    ...shown.map((w) => button('.link', () => setTarget(w), `${fullName(w)} ${w.ready}/${w.wanted}`)),
     troubled.length > shown.length && `and ${troubled.length - shown.length} more`,
   ]);
 }
@@ -52,7 +50,7 @@ export function drawPicker() {
     () => element('option'),
     (option, choice) => {
       option.setAttribute('value', keyOf(choice));
-      setText(option, labelOf(choice));
+      setText(option, kindAndName(choice));
     },
   );
   if (inputById('target').value !== keyOf(target)) inputById('target').value = keyOf(target);

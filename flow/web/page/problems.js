@@ -1,6 +1,7 @@
 // Lists what is broken, as `kubectl flow -A` does. The list is open if the page opens on a problem.
 // A problem that appears later only changes the button, so that the page does not move.
 import { ask, repeat, sleep } from './api.js';
+import { affectedLine } from './diagnosis.js';
 import { button, byId, element, fillIfChanged, setText, withData } from './dom.js';
 import { merged } from './feeds.js';
 import { counted } from './format.js';
@@ -46,6 +47,7 @@ const problemLine = (finding) =>
       withData(element('span.badge', finding.object.namespace ?? 'cluster'), { state: 'stuck' }),
       element('span.text', finding.message),
       element('span.aside', finding.certainty),
+      affectedLine(finding),
     ),
   );
 
@@ -79,7 +81,7 @@ export function drawProblems() {
   setText(toggle, label);
   setText(byId('problems-note'), note);
   byId('problems').hidden = !showsProblems;
-  const shown = problems.map(({ message, certainty }) => [message, certainty]);
+  const shown = problems.map(({ object, message, certainty, affects }) => [object, message, certainty, affects]);
   fillIfChanged(byId('problem-list'), shown, () => problems.map(problemLine));
 }
 

@@ -34,7 +34,7 @@ let scrolledTo = '';
 /** @param {Step} step */
 function createRow(step) {
   const actor = element('span.actor', actorName(step));
-  const label = element('span.label', actor, element('span.text', headline(step), element('span.aside')));
+  const label = element('span.label', actor, element('span.text', element('span.headline'), element('span.aside')));
   const row = element(
     'div.row',
     label,
@@ -70,6 +70,7 @@ function drawRows() {
         ended: at(endOf(step)),
       };
       for (const [name, value] of Object.entries(places)) row.style.setProperty(`--${name}`, String(value));
+      setText(find(row, '.headline'), headline(step));
       setText(find(row, '.aside'), hosts.length > 1 ? `on ${hosts.length} hosts` : aside(step));
       row.setAttribute('aria-selected', String(index === selected));
       row.setAttribute('aria-posinset', String(index + 1));
@@ -105,10 +106,10 @@ function drawEpisodeChoice() {
     byId('episode'),
     episodes,
     (episode) => episode.root.id,
-    ({ root }) => {
-      const option = element('option', `${clock(root.time)} · ${headline(root)} ${aside(root)}`);
+    () => element('option'),
+    (option, { root }) => {
       option.setAttribute('value', root.id);
-      return option;
+      setText(option, `${clock(root.time)} · ${headline(root)} ${aside(root)}`);
     },
   );
   const id = currentEpisode()?.root.id ?? '';

@@ -128,6 +128,7 @@ interface Finding extends Advice {
   component?: string;
   count?: number;
   chain?: string[];
+  affects?: ObjectName[];
   message: string;
   details?: string[];
   logs?: string[];

@@ -174,6 +174,7 @@ def everything_is_reached_by_keyboard(page):
 def the_request_path_is_shown_and_breaks_with_the_service(page):
     page.wait_for_text("#path-result .verdict", "^Probably works.*page.test does not resolve")
     assert page.texts(".hop h3") == ["Ingress controller", "Ingress", "Service", "Pods", "Port"], page.texts(".hop h3")
+    page.wait_for_text(".hop .name", f"^{NS}/my-nest-app$")
     set_target_port(8080)
     page.wait_for_text('.hop[data-state="broken"]', "port 8080 .* nothing listens")
     keep_picture(page, "path")
@@ -221,12 +222,35 @@ def only_advice_that_was_checked_is_labelled_what_to_do(page):
 
 
 @check
+def names_from_several_namespaces_include_the_namespace(page):
+    page.wait_for_text("#target", f"Deployment {NS}/my-nest-app")
+    page.wait_for_text(".pod", "^kube-system")
+    page.wait_for_text(OWN_PODS, f"^{NS}")
+    shown = page.run("""return Promise.all(['state', 'wording', 'diagnosis'].map((file) => import(new URL(`${file}.js`, location.href))))
+        .then(([{state}, {headline}, {findingBlock}]) => {
+            const real = state.tree;
+            const objects = [state.target.namespace, 'bank'].map((namespace) => ({kind: 'Service', namespace, name: 'web'}));
+            const steps = objects.map((object) => ({type: 'write', object, text: 'Service web created'}));
+            const headlines = [steps.slice(0, 1), steps].map((some) => {
+                state.tree = {value: {steps: some}};
+                return headline(some[0]);
+            });
+            state.tree = real;
+            return [...headlines, findingBlock({affects: objects}).textContent.trim()];
+        })""")
+    assert shown == ["Service web created", f"Service {NS}/web created", f"This also affects: Service {NS}/web, Service bank/web"], shown
+
+
+@check
 def without_a_scheduler_a_new_pod_waits(page):
     on_control_planes("sv", "down", "scheduler")
     page.wait_for_text("#notices", "No scheduler is running")
     kubectl("scale", "deployment/my-nest-app", "--replicas=5")
     page.wait_for_count("#waiting .pod", 1)
     page.wait_for_text("#diagnosis .finding", "scheduler")
+    choose(page, f"{NS}/Service/my-nest-app")
+    page.wait_for_text("#others", f"{NS}/my-nest-app 4/5|and \\d+ more")  # other suites may have left workloads
+    choose(page, f"{NS}/Deployment/my-nest-app")
     keep_picture(page, "no-scheduler")
     on_control_planes("sv", "up", "scheduler")
     page.wait_for_count(f'{OWN_PODS}[data-state="ready"]', 5)
