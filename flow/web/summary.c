@@ -91,6 +91,12 @@ static void summarize_node(cJSON *summary, const cJSON *node)
     else
         set_state(summary, "ready",
                   json_bool(node, "spec.unschedulable", false) ? "Cordoned" : "Ready");
+    json_set_str(summary, "runtime", json_str(node, "status.nodeInfo.containerRuntimeVersion"));
+    /* A kubelet reports Ready only if its runtime answers. A node can be NotReady for other
+     * reasons. */
+    const char *why = json_str_or(condition_of(node, "Ready"), "message", "");
+    if (condition_is(node, "Ready", "True") || strstr(why, "container runtime is down"))
+        json_set_bool(summary, "runtimeAlive", condition_is(node, "Ready", "True"));
 }
 
 static void summarize_workload(cJSON *summary, const char *kind, const cJSON *object)

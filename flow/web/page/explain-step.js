@@ -57,6 +57,7 @@ function nodeChoice({ scores = {}, rejections = {}, node }) {
  */
 export function explainRow({ step, cause, hosts = [] }, writes) {
   const changes = [step, ...writes].filter((write) => write.changes?.length);
+  const doer = actorOf(step) === 'runtime' ? `${actorName(step)}, for the kubelet` : step.component;
   const noCause = step.type === 'step' && !step.wokenBy?.length && 'A timer, or an event on the host';
   return [
     element(
@@ -81,7 +82,7 @@ export function explainRow({ step, cause, hosts = [] }, writes) {
       ],
       ['Object', step.object?.name ? kindAndName(step.object) : step.object?.kind],
       ['Sent by', step.user],
-      ['Done by', `${step.component}${step.host ? ` on ${hosts.join(', ') || step.host}` : ''}`],
+      ['Done by', `${doer}${step.host ? ` on ${hosts.join(', ') || step.host}` : ''}`],
       ['Waited in a queue', step.queueUs !== undefined && duration(step.queueUs)],
       [
         'Worked',

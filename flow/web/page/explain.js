@@ -2,7 +2,7 @@
 import { button, byId, element, fillIfChanged, inputById, setText, withData } from './dom.js';
 import { currentRows } from './episodes.js';
 import { explainRow, facts } from './explain-step.js';
-import { COMPONENTS, POD } from './glossary.js';
+import { componentName, COMPONENTS, POD, runtimeOn } from './glossary.js';
 import { copiesOf, statusOf } from './hosts.js';
 import { backToLive, play } from './replay.js';
 import { change, objectsOf, setTarget, state } from './state.js';
@@ -45,17 +45,20 @@ function copyStates(name) {
 /**
  * @param {string} name
  * @param {string} kicker
- * @param {string | undefined} title
+ * @param {{title?: string, host?: string}} options
  */
-function explainComponent(name, kicker, title) {
+function explainComponent(name, kicker, { title, host }) {
   const entry = COMPONENTS.get(name);
   return [
-    element('p.kicker', withData(element('span.actor', name), { component: name }), ` ${kicker}`),
+    element('p.kicker', withData(element('span.actor', componentName(name, host)), { component: name }), ` ${kicker}`),
     element('h2', title ?? entry?.role ?? name),
     element('p', entry?.does ?? 'This program reports its steps to the flow collector.'),
     entry?.down && element('h3', 'If it stops'),
     entry?.down && element('p', entry.down),
-    facts([['Right now', copyStates(name).join('\n')]]),
+    facts([
+      ['Right now', copyStates(name).join('\n')],
+      ['Version', name === 'runtime' && host && runtimeOn(host)],
+    ]),
   ];
 }
 
@@ -105,11 +108,11 @@ function drawSubject(subject) {
   } else if (subject.type === 'tour') {
     const { component, title } = TOUR[subject.index];
     fillIfChanged(body, [subject, copyStates(component)], () =>
-      explainComponent(component, `${subject.index + 1} of ${TOUR.length}`, title),
+      explainComponent(component, `${subject.index + 1} of ${TOUR.length}`, { title }),
     );
   } else {
     fillIfChanged(body, [subject, copyStates(subject.name)], () =>
-      explainComponent(subject.name, subject.host ? `on ${subject.host}` : '', undefined),
+      explainComponent(subject.name, subject.host ? `on ${subject.host}` : '', subject),
     );
   }
 }

@@ -1,4 +1,5 @@
 // What each component does, for somebody who is new to Kubernetes.
+import { objectsOf } from './state.js';
 
 /** @typedef {{role: string, does: string, down: string}} Entry */
 
@@ -32,8 +33,13 @@ export const COMPONENTS = new Map(
     },
     kubelet: {
       role: 'Runs this node’s pods',
-      does: 'The kubelet is the agent on each node. When a pod is assigned to its node, it mounts the volumes, has the image pulled and starts the containers. Then it checks their health, restarts those that exit, and reports whether the pod is ready.',
+      does: 'The kubelet is the agent on each node. When a pod is assigned to its node, it mounts the volumes, and asks the container runtime to start the containers. Then it checks their health, restarts those that exit, and reports whether the pod is ready.',
       down: 'After about 50 seconds the node is marked NotReady and its pods get no more requests. By default they are replaced on other nodes 5 minutes later.',
+    },
+    runtime: {
+      role: 'Starts the containers',
+      does: 'The container runtime, usually containerd, turns a pod into running programs. When the kubelet asks, it creates the pod’s sandbox with its network, pulls the images, and starts each container as an isolated process. It never talks to the apiserver, so this page knows only what the kubelet reports about it.',
+      down: 'Running containers keep running, but none can start or stop. The kubelet reports the node as NotReady.',
     },
     'kube-proxy': {
       role: 'Routes to Services',
@@ -101,16 +107,20 @@ const KINDS = new Map(
 /** @type {Map<string, string>} */
 const PHASES = new Map(
   Object.entries({
-    sandbox: 'The sandbox is the empty shell of a pod: its own network and IP address, which its containers share.',
+    sandbox:
+      'The container runtime creates the sandbox, the empty shell of a pod: its own network and IP address, which its containers share.',
     volumes: 'Before a container starts, the kubelet mounts the pod’s volumes, ConfigMaps and Secrets.',
     'pull-image':
-      'An image holds a container’s files. If the node does not have it yet, it is downloaded from a registry.',
-    'start-container': 'The kubelet asks the container runtime, containerd, to start the program in the pod’s sandbox.',
+      'An image holds a container’s files. If the node does not have it yet, the container runtime downloads it from a registry.',
+    'start-container': 'At the kubelet’s request, the container runtime starts the program in the pod’s sandbox.',
     'stop-container': 'The program is asked to stop, and is killed if it has not done so after the grace period.',
     webhook:
       'The apiserver asks a webhook, a server that the cluster’s administrator has registered, whether to accept the change.',
   }),
 );
+
+/** The kubelet reports these phases, but the container runtime does the work. */
+const RUNTIME_PHASES = ['sandbox', 'pull-image', 'start-container', 'stop-container'];
 
 /** @param {Step} step */
 function explainWrite({ failed, subresource, verb, removed, object }) {
@@ -144,10 +154,27 @@ export function explainStep(step) {
  * Who took the step: a component, or "you" for a write by anybody else.
  * @param {Step} step
  */
-export const actorOf = (step) => (step.type === 'write' && !step.by ? 'you' : step.component);
+export function actorOf({ type, by, component, name }) {
+  if (type === 'write' && !by) return 'you';
+  return component === 'kubelet' && RUNTIME_PHASES.includes(name) ? 'runtime' : component;
+}
+
+/**
+ * The runtime's name and version on a host, or on any node.
+ * @param {string} [host]
+ */
+export const runtimeOn = (host) => objectsOf('Node').find((node) => !host || node.name === host)?.runtime;
+
+/**
+ * @param {string} component
+ * @param {string} [host]
+ */
+export const componentName = (component, host) =>
+  (component === 'runtime' && runtimeOn(host)?.split(':')[0]) || component;
 
 /** @param {Step} step */
 export function actorName(step) {
   if (actorOf(step) === 'you') return step.client?.replace(/^kubectl.*/, 'kubectl') ?? 'client';
-  return step.component === 'controller-manager' && step.controller ? `${step.controller} controller` : step.component;
+  if (step.component === 'controller-manager' && step.controller) return `${step.controller} controller`;
+  return componentName(actorOf(step), step.host);
 }

@@ -20,8 +20,14 @@ function complete(host) {
   const has = (/** @type {string} */ name) => host.components.some((component) => component.name === name);
   host.controlPlane = CONTROL_PLANE.some(has);
   host.down = host.components.length > 0 && host.components.every((component) => component.alive === false);
-  if (host.node || host.pods.length)
-    host.components.push(...unknown(...['kubelet', 'kube-proxy'].filter((name) => !has(name))));
+  if (host.node || host.pods.length) {
+    // The runtime sends no reports, and the Node's status is current only while the kubelet runs.
+    const kubelet = host.components.find((component) => component.name === 'kubelet');
+    host.components.push(
+      { name: 'runtime', alive: kubelet?.alive ? host.node?.runtimeAlive : undefined },
+      ...unknown(...['kubelet', 'kube-proxy'].filter((name) => !has(name))),
+    );
+  }
   host.components.sort((a, b) => rank(a) - rank(b));
   host.pods.sort(byName);
 }

@@ -37,7 +37,7 @@ function tileOf(component, host) {
  */
 function routeOf(step, cause) {
   const own = tileOf(step.component, step.host);
-  if (step.type === 'phase') return [own];
+  if (step.type === 'phase') return actorOf(step) === 'runtime' ? [own, tileOf('runtime', step.host)] : [own];
   if (step.type === 'step')
     return [
       step.wokenBy?.length ? tileOf('apiserver', cause?.type === 'write' ? cause.host : step.host) : undefined,

@@ -1,7 +1,7 @@
 // Draws the hosts with their components and pods.
 import { button, byId, element, find, keepTabStop, setText, syncChildren, useArrowKeys, withData } from './dom.js';
 import { byName, counted, fullName } from './format.js';
-import { COMPONENTS } from './glossary.js';
+import { componentName, COMPONENTS } from './glossary.js';
 import { CONTROL_PLANE, currentHosts, statusOf } from './hosts.js';
 import { belongsToTarget, change, keyOf, objectsOf, state } from './state.js';
 import { tourComponents } from './tour.js';
@@ -54,13 +54,13 @@ function isExplained(name, host) {
  * @param {Host} host
  */
 function drawComponents(group, host) {
-  const major = host.controlPlane ? [...CONTROL_PLANE, 'kubelet'] : ['kubelet', 'kube-proxy'];
+  const major = ['kubelet', 'runtime', ...(host.controlPlane ? CONTROL_PLANE : ['kube-proxy'])];
   const create = (/** @type {ComponentStatus} */ { name }) => {
     const select = () => change({ subject: { type: 'component', name, host: host.name } });
     const made = button(
       '.component',
       select,
-      element('span.name', name),
+      element('span.name'),
       element('span.badge'),
       element('span.role', COMPONENTS.get(name)?.role),
     );
@@ -75,6 +75,7 @@ function drawComponents(group, host) {
       const status = statusOf(component);
       tile.classList.toggle('minor', !major.includes(component.name));
       tile.classList.toggle('explained', isExplained(component.name, host.name));
+      setText(find(tile, '.name'), componentName(component.name, host.name));
       setText(find(tile, '.badge'), status === 'running' || status === 'unknown' ? '' : status);
       withData(tile, { status });
     },

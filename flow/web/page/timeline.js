@@ -33,8 +33,8 @@ let scrolledTo = '';
 
 /** @param {Step} step */
 function createRow(step) {
-  const actor = element('span.actor', actorName(step));
-  const label = element('span.label', actor, element('span.text', element('span.headline'), element('span.aside')));
+  const text = element('span.text', element('span.headline'), element('span.aside'));
+  const label = element('span.label', element('span.actor'), text);
   const row = element(
     'div.row',
     label,
@@ -70,6 +70,7 @@ function drawRows() {
         ended: at(endOf(step)),
       };
       for (const [name, value] of Object.entries(places)) row.style.setProperty(`--${name}`, String(value));
+      setText(find(row, '.actor'), actorName(step));
       setText(find(row, '.headline'), headline(step));
       setText(find(row, '.aside'), hosts.length > 1 ? `on ${hosts.length} hosts` : aside(step));
       row.setAttribute('aria-selected', String(index === selected));

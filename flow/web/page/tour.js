@@ -7,7 +7,8 @@ export const TOUR = [
   { component: 'store', title: 'The store remembers it' },
   { component: 'controller-manager', title: 'Controllers create the pods' },
   { component: 'scheduler', title: 'The scheduler picks a node' },
-  { component: 'kubelet', title: 'The kubelet starts the containers' },
+  { component: 'kubelet', title: 'The kubelet takes charge of the pod' },
+  { component: 'runtime', title: 'The container runtime starts the pod' },
   { component: 'kube-proxy', title: 'kube-proxy makes them reachable' },
   { component: 'ingress-controller', title: 'The ingress controller lets the world in' },
 ];

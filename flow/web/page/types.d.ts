@@ -17,6 +17,10 @@ interface Summary extends ObjectName {
   wanted?: number;
   ready?: number;
   urls?: string[];
+  /** A node's container runtime, as "containerd://2.1.4". */
+  runtime?: string;
+  /** What the node's kubelet last reported; absent if that does not say. */
+  runtimeAlive?: boolean;
 }
 
 /** Where the user may list a kind; "unknown" until the first list. */

@@ -79,12 +79,29 @@ def the_map_shows_the_hosts_and_one_leader_of_each_election(page):
 
 
 @check
+def the_container_runtime_is_shown_as_its_kubelet_reports_it(page):
+    tile = '[data-component="runtime"][data-host="worker-1"]'
+    service = f"{os.getcwd()}/build/cluster/hosts/worker-1/service/containerd"
+    page.click(f'{tile}[data-status="running"]', "containerd")
+    version = kubectl("get", "node/worker-1", "-ojsonpath={.status.nodeInfo.containerRuntimeVersion}")
+    page.wait_for_text("#explain dd", re.escape(version))
+    page.press(Keys.ESCAPE)
+    run("deploy/host", "worker-1", "sv", "down", service)
+    try:
+        page.wait_for_text(f'{tile}[data-status="down"]', "down", 60)
+        keep_picture(page, "no-runtime")
+    finally:
+        run("deploy/host", "worker-1", "sv", "up", service)
+    page.wait_for_text(f'{tile}[data-status="running"]', "containerd", 60)
+
+
+@check
 def the_tour_explains_each_component_and_points_at_it(page):
     page.click("#tour")
-    for name in "you", "apiserver", "store", "controller-manager", "scheduler", "kubelet", "kube-proxy", "ingress-controller":
+    for name in "you", "apiserver", "store", "controller-manager", "scheduler", "kubelet", "runtime", "kube-proxy", "ingress-controller":
         page.wait_for_text(f'#explain .actor[data-component="{name}"]', ".")
         page.wait_for_text(f'.explained[data-component="{name}"]', ".")
-        if name == "scheduler":
+        if name == "runtime":
             keep_picture(page, "tour")
             assert_in_view_on_a_laptop(page, "#tour-next", "tour")
         page.click("#tour-next")
@@ -103,7 +120,7 @@ def the_page_follows_the_demo_as_it_is_deployed(page):
     assert wait_for(lambda: page.run("return document.getElementById('target').value") == f"{NS}/Deployment/my-nest-app")
     page.wait_for_count(f'{OWN_PODS}[data-state="ready"]', 3)
     page.wait_for_text("#diagnosis", "^Nothing stuck")
-    for actor in "kubectl", "deployment controller", "replicaset controller", "scheduler", "kubelet":
+    for actor in "kubectl", "deployment controller", "replicaset controller", "scheduler", "kubelet", "containerd":
         page.wait_for_text(".row .actor", f"^{actor}$")
     wanted = {"you", "apiserver", "store", "kubelet"}
     assert wait_for(lambda: wanted <= set(page.run("return [...lit]"))), page.run("return [...lit]")
@@ -301,6 +318,7 @@ def a_node_that_is_powered_off_stops_responding(page):
     verdict = run("build/bin/flow", "-n", "kube-system", "tcp://kube-dns:53").splitlines()[0]
     assert "worker-2" in verdict or "worker-2" not in kubectl("-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o", "wide"), verdict
     page.wait_for_text('.host[data-status="down"] header', "worker-2.*not responding")
+    page.wait_for_count('[data-component="runtime"][data-host="worker-2"][data-status="unknown"]', 1)
 
 
 # The next checks use the 50 seconds until the node is marked NotReady.
