@@ -34,6 +34,9 @@ static void keep(struct collector *collector, const cJSON *item)
     }
     history_add(collector->history, item);
     note_namespace_deletion(collector, item);
+    if (json_bool(item, "removed", false) &&
+        same_text(json_str_or(item, "object.resource", ""), "pods"))
+        components_note_removal(&collector->components, json_str_or(item, "object.uid", ""));
     if (json_int(item, "revision", 0) > collector->revision)
         collector->revision = json_int(item, "revision", 0);
     pthread_cond_broadcast(&collector->changed);

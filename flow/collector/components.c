@@ -13,6 +13,7 @@ enum {
     COUNTED_MS = 10 * 60 * 1000,
     FORGOTTEN_MS = 24 * 3600 * 1000,
     CLOCK_SAMPLES = 8,
+    PODS_KEPT = 8,
     USUAL_DELAY_US = 250 * 1000,
     LONGEST_DELAY_US = 5 * 1000 * 1000,
 };
@@ -24,6 +25,13 @@ struct reporter {
     /* Arrival time minus sending time of the last reports: the offset plus some delay. */
     int64_t samples[CLOCK_SAMPLES];
     unsigned sample_count;
+    /* The last pods that reported. A removed one is kept, because its last report may come later.
+     */
+    struct pod {
+        uint64_t uid;
+        bool removed;
+    } pods[PODS_KEPT];
+    unsigned pod_count; /* 0 if it does not run in a pod */
 };
 
 void components_clear(struct components *components)
@@ -39,6 +47,31 @@ static int64_t silent_ms(const struct reporter *reporter)
 static bool is_alive(const struct reporter *reporter)
 {
     return !reporter->stopped && silent_ms(reporter) < ALIVE_MS;
+}
+
+static struct pod *find_pod(struct reporter *reporter, uint64_t uid)
+{
+    for (unsigned i = 0; i < reporter->pod_count && i < PODS_KEPT; i++)
+        if (reporter->pods[i].uid == uid)
+            return &reporter->pods[i];
+    return NULL;
+}
+
+static void note_pod(struct reporter *reporter, const char *pod_uid)
+{
+    uint64_t uid = pod_uid ? text_hash(TEXT_HASH_START, pod_uid) : 0;
+    if (!pod_uid)
+        reporter->pod_count = 0;
+    else if (!find_pod(reporter, uid))
+        reporter->pods[reporter->pod_count++ % PODS_KEPT] = (struct pod){.uid = uid};
+}
+
+static bool has_left(const struct reporter *reporter)
+{
+    for (unsigned i = 0; i < reporter->pod_count && i < PODS_KEPT; i++)
+        if (!reporter->pods[i].removed)
+            return false;
+    return reporter->pod_count > 0;
 }
 
 /* NULL if the table is full. */
@@ -118,11 +151,22 @@ void components_note(struct components *components, const cJSON *sign)
         note_drop(components, sign);
         reporter->dropped = dropped;
     }
+    note_pod(reporter, json_str(sign, "pod"));
     reporter->instance = instance;
     reporter->heard_ms = heard_ms;
     reporter->has_election = json_get(sign, "leader") != NULL;
     reporter->leader = json_bool(sign, "leader", false);
     reporter->stopped = json_bool(sign, "stopping", false);
+}
+
+void components_note_removal(struct components *components, const char *pod_uid)
+{
+    uint64_t uid = text_hash(TEXT_HASH_START, pod_uid);
+    STRMAP_EACH (entry, &components->by_place) {
+        struct pod *pod = find_pod(entry->value, uid);
+        if (pod)
+            pod->removed = true;
+    }
 }
 
 bool components_claim(struct components *components, const cJSON *sign, uint64_t credential)
@@ -144,7 +188,8 @@ int components_count(const struct components *components, const char *name)
 {
     int count = 0;
     STRMAP_EACH (entry, &components->by_place)
-        count += same_text(component_of(entry), name) && silent_ms(entry->value) < COUNTED_MS;
+        count += same_text(component_of(entry), name) && silent_ms(entry->value) < COUNTED_MS &&
+                 !has_left(entry->value);
     return count;
 }
 
@@ -166,7 +211,8 @@ cJSON *components_by_host(const struct components *components)
     cleanup_free const char **places = mem_alloc((components->by_place.count + 1) * sizeof *places);
     size_t count = 0;
     STRMAP_EACH (entry, &components->by_place)
-        places[count++] = entry->key;
+        if (!has_left(entry->value))
+            places[count++] = entry->key;
     array_sort(places, count, sizeof *places, text_compare);
     cJSON *hosts = cJSON_CreateArray(), *host = NULL;
     for (size_t i = 0; i < count; i++) {

@@ -333,6 +333,7 @@ bool intake_report(struct intake *intake, const cJSON *caller, cJSON *report, si
     cleanup_json cJSON *steps = cJSON_DetachItemFromObjectCaseSensitive(report, "steps");
     json_set_str(report, "type", "sign");
     json_set_str(report, "host", host);
+    json_set_str(report, "pod", extra_of(caller, "authentication.kubernetes.io/pod-uid"));
     json_set_int(report, "time", now);
     if (!admit(intake, caller, report, bytes, err))
         return false;

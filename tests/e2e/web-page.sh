@@ -8,6 +8,7 @@ cleanup() {
     local host
     deploy/host-start worker-2
     for host in "${CONTROL_PLANES[@]}"; do deploy/host "$host" sv up etcd-lite apiserver scheduler; done
+    k uncordon "${WORKERS[@]}"
     kill "$server"
     k delete ns "$NS" --wait=false
     rm -rf "$work"

@@ -110,6 +110,27 @@ def the_tour_explains_each_component_and_points_at_it(page):
 
 
 @check
+def components_in_pods_leave_a_drained_node(page):
+    add_ons = ("kube-system", "k8s-app=kube-dns", "dns"), ("ingress-nginx", "app.kubernetes.io/name=ingress-nginx", "ingress-controller")
+
+    try:
+        for namespace, selector, name in add_ons:
+            kubectl("drain", "worker-2", f"--pod-selector={selector}", "--delete-emptydir-data")
+            kubectl("-n", namespace, "rollout", "status", "deployment", "-l", selector)
+            page.wait_for_count(f'.component[data-component="{name}"][data-host="worker-1"]:not([data-status="down"])', 1)
+            page.wait_for_count(f'.component[data-component="{name}"][data-host="worker-2"]', 0)
+    finally:  # one pod of each returns
+        kubectl("uncordon", "worker-2")
+        kubectl("cordon", "worker-1")
+        for namespace, selector, _ in add_ons:
+            kubectl("-n", namespace, "delete", kubectl("-n", namespace, "get", "pods", "-l", selector, "-oname").split()[0])
+            kubectl("-n", namespace, "rollout", "status", "deployment", "-l", selector)
+        kubectl("uncordon", "worker-1")
+    for *_, name in add_ons:
+        page.wait_for_count(f'.component[data-component="{name}"]:not([data-status="down"])', 2)
+
+
+@check
 def the_page_follows_the_demo_as_it_is_deployed(page):
     page.run("""window.lit = new Set();
         new MutationObserver(() => document.querySelectorAll('.component.lit').forEach((e) => lit.add(e.dataset.component)))
@@ -318,6 +339,7 @@ def a_node_that_is_powered_off_stops_responding(page):
     verdict = run("build/bin/flow", "-n", "kube-system", "tcp://kube-dns:53").splitlines()[0]
     assert "worker-2" in verdict or "worker-2" not in kubectl("-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o", "wide"), verdict
     page.wait_for_text('.host[data-status="down"] header', "worker-2.*not responding")
+    page.wait_for_count('[data-component="dns"][data-host="worker-2"][data-status="down"]', 1)
     page.wait_for_count('[data-component="runtime"][data-host="worker-2"][data-status="unknown"]', 1)
 
 

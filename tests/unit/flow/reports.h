@@ -21,7 +21,7 @@ struct given {
     bool removed;
 };
 struct sender {
-    const char *user, *component, *host, *credential;
+    const char *user, *component, *host, *credential, *pod;
     int64_t clock_ahead_us, dropped;
 };
 static const struct sender apiserver = {.component = "apiserver"};
@@ -99,6 +99,10 @@ static inline int send_report(struct collector *collector, struct sender sender,
         json_map_set(json_ensure_object(caller, "extra"),
                      "authentication.kubernetes.io/credential-id",
                      json_split_commas(sender.credential));
+    cleanup_free char *pod_uid = sender.pod ? mem_printf("uid-%s", sender.pod) : NULL;
+    if (pod_uid)
+        json_map_set(json_ensure_object(caller, "extra"), "authentication.kubernetes.io/pod-uid",
+                     json_split_commas(pod_uid));
     cleanup_error struct error *err = NULL;
     return collector_add_traces(collector, caller, request.data, request.len, &err) ? 200
                                                                                     : err->code;

@@ -76,6 +76,55 @@ START_TEST(a_proxy_keeps_its_host)
 }
 END_TEST
 
+static void report_dns(struct collector *collector, const char *pod)
+{
+    struct sender dns = {
+        .user = "system:serviceaccount:kube-system:coredns", .component = "dns", .pod = pod};
+    ck_assert_int_eq(send_report(collector, dns, NULL), 200);
+}
+
+static void delete_pod(struct collector *collector, const char *pod, bool removed)
+{
+    static uint64_t revision;
+    revision++;
+    SEND(collector, apiserver, .verb = "delete", .resource = "pods", .object = pod,
+         .revision = revision, .removed = removed);
+}
+
+static bool lists_dns(struct collector *collector)
+{
+    struct viewer viewer = {.authorize = has_right, .userdata = "*"};
+    cleanup_buf struct buf out = {0};
+    ck_assert(collector_components(collector, &viewer, &out, NULL));
+    viewer_clear(&viewer);
+    return strstr(out.data, "\"dns\"") != NULL;
+}
+
+START_TEST(a_component_leaves_a_host_with_its_last_pod)
+{
+    cleanup_collector struct collector *collector = new_collector(MEBIBYTE);
+    report_dns(collector, "dns-1");
+    report_dns(collector, "dns-2");
+    delete_pod(collector, "dns-2", true);
+    delete_pod(collector, "another", true);
+    delete_pod(collector, "dns-1", false);
+    ck_assert(lists_dns(collector));
+    delete_pod(collector, "dns-1", true);
+    ck_assert(!lists_dns(collector));
+    report_dns(collector, "dns-2"); /* held up at another collector */
+    ck_assert(!lists_dns(collector));
+    for (int i = 3; i < 20; i++) {
+        cleanup_free char *pod = mem_printf("dns-%d", i);
+        report_dns(collector, pod);
+        ck_assert(lists_dns(collector));
+        delete_pod(collector, pod, true);
+        ck_assert(!lists_dns(collector));
+    }
+    report_dns(collector, NULL); /* now a service of the host */
+    ck_assert(lists_dns(collector));
+}
+END_TEST
+
 START_TEST(a_node_that_floods_is_slowed_down_alone)
 {
     cleanup_collector struct collector *collector = with_pod_start(new_collector(MEBIBYTE));
@@ -207,6 +256,7 @@ int main(void)
     tcase_add_test(all, a_node_has_no_say_about_others);
     tcase_add_loop_test(all, a_users_traceparent_leads_to_no_step, 0, 2);
     tcase_add_test(all, a_proxy_keeps_its_host);
+    tcase_add_test(all, a_component_leaves_a_host_with_its_last_pod);
     tcase_add_test(all, a_node_that_floods_is_slowed_down_alone);
     tcase_add_loop_test(all, each_detail_needs_its_right, 0, 2);
     tcase_add_test(all, failed_dns_queries_need_the_right_to_details);
