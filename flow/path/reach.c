@@ -1,6 +1,7 @@
 #include "flow/path/reach.h"
 #include <errno.h>
 #include <netdb.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -21,6 +22,13 @@ static bool any_has_address(const cJSON *objects, const char *list, const char *
 static bool is_local(const char *ip)
 {
     return text_after(ip, "127.") || same_text(ip, "::1");
+}
+
+/* Browsers and curl take such a name for loopback (RFC 6761), but the C library may not. */
+static bool is_localhost(const char *host)
+{
+    const char *dot = strrchr(host, '.');
+    return same_text(dot ? dot + 1 : host, "localhost");
 }
 
 static bool is_entrance(struct trace *t, const char *ip)
@@ -64,14 +72,19 @@ static cJSON *try_host(void *context)
     cleanup_free char *port = mem_printf("%d", t->url.port);
     struct addrinfo *found = NULL;
     cJSON *result = cJSON_CreateObject();
-    if (getaddrinfo(t->url.host, port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) != 0)
+    /* Without a name, getaddrinfo returns the loopback addresses. */
+    const char *host = is_localhost(t->url.host) ? NULL : t->url.host;
+    if (getaddrinfo(host, port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) != 0)
         return result;
     char ip[NI_MAXHOST] = "";
     int failure = -1;
     for (const struct addrinfo *at = found; at && failure; at = at->ai_next)
         if (getnameinfo(at->ai_addr, at->ai_addrlen, ip, sizeof ip, NULL, 0, NI_NUMERICHOST) == 0 &&
-            !t->url.udp && is_entrance(t, ip))
-            failure = try_connection(at);
+            !t->url.udp && is_entrance(t, ip)) {
+            int outcome = try_connection(at);
+            /* Addresses that this computer cannot use come last, and their error says less. */
+            failure = outcome && failure > 0 ? failure : outcome;
+        }
     freeaddrinfo(found);
     json_set_str(result, "address", ip);
     json_set_int(result, "errno", failure);

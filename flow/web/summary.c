@@ -112,16 +112,26 @@ static void summarize_workload(cJSON *summary, const char *kind, const cJSON *ob
     json_set_int(summary, "ready", json_int(object, ready, 0));
 }
 
+static void add_url(cJSON *summary, const char *host, const char *port, const cJSON *path)
+{
+    cleanup_free char *url =
+        mem_printf("http://%s%s%s", host, port, json_str_or(path, "path", "/"));
+    json_append_str(json_ensure_array(summary, "urls"), url);
+}
+
+/* The page traces the first URL. On the user's computer, the sandbox and the Compose files publish
+ * the ingress controller on port 8080. */
 static void summarize_ingress(cJSON *summary, const cJSON *ingress)
 {
     const cJSON *rule, *path;
     cJSON_ArrayForEach (rule, json_path(ingress, "spec.rules")) {
-        const char *host = json_str_or(rule, "host", "*");
+        const char *host = json_str_or(rule, "host", "*"), *dot = strrchr(host, '.');
         cJSON_ArrayForEach (path, json_path(rule, "http.paths")) {
-            cleanup_free char *url =
-                mem_printf("http://%s%s", host, json_str_or(path, "path", "/"));
-            if (*host != '*')
-                json_append_str(json_ensure_array(summary, "urls"), url);
+            if (*host == '*')
+                break;
+            if (same_text(dot ? dot + 1 : host, "localhost"))
+                add_url(summary, host, ":8080", path);
+            add_url(summary, host, "", path);
         }
     }
 }

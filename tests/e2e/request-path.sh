@@ -58,6 +58,7 @@ manifests() {
     service headless a 8080 'clusterIP: None'
     service local a 8080 'type: NodePort, externalTrafficPolicy: Local'
     ingress paths paths.path.test nginx '' /api:Prefix:a:80 /api/v2:Prefix:b:80 /exact:Exact:b:80
+    ingress local path.localhost nginx '' /:Prefix:a:80
     ingress wild '*.wild.path.test' nginx '' /:Prefix:b:80
     ingress regex regex.path.test nginx "$NGINX/use-regex: 'true'" '/item/[0-9]+$:ImplementationSpecific:b:80' /:Prefix:a:80
     ingress class class.path.test traefik '' /:Prefix:a:80
@@ -107,6 +108,9 @@ route.path.test/other               404  no-rule
 orphan.path.test/                   404  route-not-accepted
 CASES
 check_output "the cause comes first, with what to do" '^Possible fix: Change the selector' flow http://broken.path.test/typo
+port=$(. deploy/lib.sh && ingress_port)
+doubt() { flow -o json "$1" | jq -r .doubt; }
+check_output "a name under .localhost is this computer" "^Port $port of this computer is open" doubt "http://path.localhost:$port/"
 check_output "the pods' labels are shown beside the selector" 'has the labels: app=a$' flow http://broken.path.test/typo
 
 agrees "a Service's full name" 'ok a' a from_client "http://a.$NS.svc.cluster.local/"

@@ -221,6 +221,15 @@ def the_request_path_is_shown_and_breaks_with_the_service(page):
 
 
 @check
+def a_name_under_localhost_is_suggested_with_the_sandboxs_port(page):
+    kubectl("create", "ingress", "tutorial", "--class=nginx", "--rule=page.localhost/*=my-nest-app:80")
+    suggested = "return [...document.querySelectorAll('#urls option')].map((e) => e.value).filter((url) => url.includes('page.localhost'))"
+    urls = wait_for(lambda: page.run(suggested))
+    kubectl("delete", "ingress/tutorial")
+    assert urls == ["http://page.localhost:8080/", "http://page.localhost/"], urls
+
+
+@check
 def the_logs_of_all_pods_are_merged_by_time(page):
     page.click("#logs-tab")
     assert wait_for(lambda: len(set(page.texts(".line .source"))) == 4), page.texts(".line .source")
