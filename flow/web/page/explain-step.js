@@ -1,8 +1,7 @@
 // The explanation of one step: what happened, why, how long it took, and what it changed.
-import { button, element, fill, withData } from './dom.js';
+import { element, withData } from './dom.js';
 import { clock, duration, kindAndName } from './format.js';
 import { actorName, actorOf, explainStep } from './glossary.js';
-import { isPrivate } from './private-values.js';
 import { aside, headline, shortObject } from './wording.js';
 
 /** @param {[string, string | undefined | false][]} pairs */
@@ -17,20 +16,13 @@ export function facts(pairs) {
 const valueText = (value) => (typeof value === 'string' ? value : JSON.stringify(value, null, 1));
 
 /** @param {NonNullable<Step['changes']>[number]} change */
-function changeItem(change) {
-  const item = element('li');
-  const reveal = () =>
-    fill(
-      item,
-      element('code', change.path),
-      'old' in change && element('del', valueText(change.old)),
-      'new' in change && element('ins', valueText(change.new)),
-    );
-  if (isPrivate(change) && ('old' in change || 'new' in change))
-    fill(item, element('code', change.path), ' ', button('', reveal, 'Show the hidden value'));
-  else reveal();
-  return item;
-}
+const changeItem = (change) =>
+  element(
+    'li',
+    element('code', change.path),
+    'old' in change && element('del', valueText(change.old)),
+    'new' in change && element('ins', valueText(change.new)),
+  );
 
 /** @param {NonNullable<Step['changes']>} changes */
 const changeList = (changes) => element('ul.changes', ...changes.map(changeItem));

@@ -15,7 +15,6 @@ import {
 import { currentEpisode, currentEpisodes, currentRows, endOf, selectedIndex, startOf } from './episodes.js';
 import { clock, counted, duration } from './format.js';
 import { actorName, actorOf } from './glossary.js';
-import { publicText } from './private-values.js';
 import { selectRow } from './replay.js';
 import { scaleFor } from './scale.js';
 import { aside, headline } from './wording.js';
@@ -42,7 +41,7 @@ function createRow(step) {
     element('span.time'),
   );
   row.id = `step-${step.id}`;
-  row.title = publicText(step);
+  row.title = step.text;
   row.setAttribute('role', 'option');
   row.addEventListener('click', () => selectRow(currentRows().findIndex((other) => other.step.id === step.id)));
   return withData(row, { component: actorOf(step), type: step.type, failed: step.failed ? '' : undefined });

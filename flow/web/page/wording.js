@@ -1,6 +1,5 @@
 // A step in few words. The collector's text names the object in full and ends with the whole error.
 import { fullName } from './format.js';
-import { publicText } from './private-values.js';
 import { derived, state } from './state.js';
 
 /** Whether the timeline has steps from outside the chosen object's namespace. */
@@ -26,9 +25,7 @@ export function shortObject({ object }, withNamespace = spansNamespaces()) {
  * What was done, without the object.
  * @param {Step} step
  */
-function actionOf(step) {
-  const { object, error, failed, name } = step;
-  const text = publicText(step);
+function actionOf({ object, error, failed, name, text }) {
   const prefix = `${object?.kind} ${object?.name}`;
   const rest = text.startsWith(prefix) ? text.slice(prefix.length).replace(/^:? /, '') : text;
   if (failed && name === 'schedule') return 'found no node';

@@ -379,23 +379,6 @@ def markup_from_the_cluster_stays_text(page):
 
 
 @check
-def values_of_variables_are_hidden_until_asked_for(page):
-    kubectl("create", "deployment", "quiet", "--image=none", "--replicas=0")
-    choose(page, f"{NS}/Deployment/quiet")
-    kubectl("set", "env", "deployment/quiet", "PASSWORD=swordfish")
-    page.click('.row[data-component="you"]', "env")
-    page.wait_for_text("#explain .changes", "hidden")
-    assert "swordfish" not in page.driver.page_source
-
-    def reveal():  # the panel is drawn again when more steps arrive
-        page.run("document.querySelectorAll('#explain .changes button').forEach((button) => button.click())")
-        return "swordfish" in page.texts("#explain ins")
-
-    assert wait_for(reveal)
-    page.press(Keys.ESCAPE)
-
-
-@check
 def an_object_that_is_deleted_or_never_existed_is_shown_as_gone(page):
     kubectl("create", "deployment", "brief", "--image=none", "--replicas=0")
     choose(page, f"{NS}/Deployment/brief")
