@@ -76,7 +76,7 @@ function drawComponents(group, host) {
       tile.classList.toggle('minor', !major.includes(component.name));
       tile.classList.toggle('explained', isExplained(component.name, host.name));
       setText(find(tile, '.name'), componentName(component.name, host.name));
-      setText(find(tile, '.badge'), status === 'running' || status === 'unknown' ? '' : status);
+      setText(find(tile, '.badge'), status === 'running' ? '' : status);
       withData(tile, { status });
     },
   );

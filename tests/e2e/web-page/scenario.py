@@ -349,7 +349,7 @@ def a_node_that_is_powered_off_stops_responding(page):
     assert "worker-2" in verdict or "worker-2" not in kubectl("-n", "kube-system", "get", "pods", "-l", "k8s-app=kube-dns", "-o", "wide"), verdict
     page.wait_for_text('.host[data-status="down"] header', "worker-2.*not responding")
     page.wait_for_count('[data-component="dns"][data-host="worker-2"][data-status="down"]', 1)
-    page.wait_for_count('[data-component="runtime"][data-host="worker-2"][data-status="unknown"]', 1)
+    page.wait_for_text('[data-component="runtime"][data-host="worker-2"] .badge', "^unknown$")
 
 
 # The next checks use the 50 seconds until the node is marked NotReady.
