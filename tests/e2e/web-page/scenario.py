@@ -379,6 +379,24 @@ def markup_from_the_cluster_stays_text(page):
 
 
 @check
+def the_value_of_a_variable_never_reaches_the_page(page):
+    secret = "Zx81hunter2Qq"
+    kubectl("create", "deployment", "quiet", "--image=none", "--replicas=0")
+    choose(page, f"{NS}/Deployment/quiet")
+    page.wait_for_text(".row", "quiet created")
+    page.run("""const secret = arguments[0];
+        window.leaked = false;
+        window.watcher = new MutationObserver(() => (leaked ||= document.body.outerHTML.includes(secret)));
+        watcher.observe(document.body, {subtree: true, childList: true, characterData: true})""", secret)
+    kubectl("set", "env", "deployment/quiet", f"PASSWORD={secret}")
+    page.click('.row[data-component="you"]', "env")
+    page.wait_for_text("#explain .changes", "env")
+    assert not page.run("watcher.disconnect(); return leaked"), "the page has shown the value"
+    page.wait_for_text("#explain ins", r"\*\*\*")
+    page.press(Keys.ESCAPE)
+
+
+@check
 def an_object_that_is_deleted_or_never_existed_is_shown_as_gone(page):
     kubectl("create", "deployment", "brief", "--image=none", "--replicas=0")
     choose(page, f"{NS}/Deployment/brief")
