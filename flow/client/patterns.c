@@ -20,6 +20,9 @@ static pcre2_code *compile(const char *source)
 static const pcre2_code *code_of(struct pattern *pattern)
 {
     void *none = NULL, *code = pattern->code ? NULL : compile(pattern->source);
+    /* Every line of every log is masked. Where this fails, the pattern is interpreted. */
+    if (code)
+        pcre2_jit_compile(code, PCRE2_JIT_COMPLETE);
     if (code && !atomic_compare_exchange_strong(&pattern->code, &none, code))
         pcre2_code_free(code);
     assert(pattern->code);
@@ -29,8 +32,11 @@ static const pcre2_code *code_of(struct pattern *pattern)
 bool pattern_next(struct pattern *pattern, const char *text, size_t length, size_t bounds[2])
 {
     pcre2_match_data *data = pcre2_match_data_create(1, NULL);
-    bool found = data && pcre2_match(code_of(pattern), (PCRE2_SPTR)text, length, bounds[1],
-                                     PCRE2_NOTEMPTY, data, NULL) >= 0;
+    int result = PCRE2_ERROR_JIT_STACKLIMIT;
+    for (int attempt = 0; data && attempt < 2 && result == PCRE2_ERROR_JIT_STACKLIMIT; attempt++)
+        result = pcre2_match(code_of(pattern), (PCRE2_SPTR)text, length, bounds[1],
+                             PCRE2_NOTEMPTY | (attempt ? PCRE2_NO_JIT : 0), data, NULL);
+    bool found = result >= 0;
     if (found)
         memcpy(bounds, pcre2_get_ovector_pointer(data), 2 * sizeof *bounds);
     pcre2_match_data_free(data);

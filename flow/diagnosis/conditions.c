@@ -41,13 +41,15 @@ static const cJSON *recent_warning(struct inquiry *inquiry, const cJSON *object)
     return age <= RECENT_SECONDS && age <= inquiry_age_of_spec(inquiry, object) ? event : NULL;
 }
 
-static void put_first(cJSON *finding, const cJSON *said, const struct phrase *phrase)
+static bool put_first(cJSON *finding, const cJSON *said, const struct phrase *phrase)
 {
     cleanup_free char *known = json_text(finding),
                       *message =
                           json_str(said, "message") ? json_text(json_get(said, "message")) : NULL;
-    if (message && *json_str(said, "message") && !strstr(known, message))
-        json_array_insert(json_ensure_array(finding, "details"), 0, phrase_json(phrase));
+    if (!message || !*json_str(said, "message") || strstr(known, message))
+        return false;
+    json_array_insert(json_ensure_array(finding, "details"), 0, phrase_json(phrase));
+    return true;
 }
 
 void add_own_words(struct inquiry *inquiry, cJSON *finding, const cJSON *object)
@@ -58,18 +60,20 @@ void add_own_words(struct inquiry *inquiry, cJSON *finding, const cJSON *object)
     if (!field_is(finding, "state", "stuck") ||
         (is_read && !field_is(finding, "cause", "slow-start,rollout,no-address")))
         return;
-    const cJSON *event = recent_warning(inquiry, object), *condition;
+    const cJSON *condition;
+    bool has_spoken = false; /* a warning usually repeats the condition */
+    cJSON_ArrayForEach (condition, json_path(object, "status.conditions"))
+        if (!is_read && is_bad(object, condition))
+            has_spoken |= put_first(finding, condition,
+                                    SAY("said/condition", ARG(kind, kind_of(object)),
+                                        ARG(type, json_str(condition, "type")),
+                                        ARG(status, json_str(condition, "status")),
+                                        ARG(reason, json_str(condition, "reason")),
+                                        ARG(message, json_str(condition, "message"))));
+    const cJSON *event = has_spoken ? NULL : recent_warning(inquiry, object);
     put_first(finding, event,
               SAY("said/event", ARG(kind, kind_of(object)), ARG(reason, json_str(event, "reason")),
                   ARG(message, json_str(event, "message"))));
-    cJSON_ArrayForEach (condition, json_path(object, "status.conditions"))
-        if (!is_read && is_bad(object, condition))
-            put_first(finding, condition,
-                      SAY("said/condition", ARG(kind, kind_of(object)),
-                          ARG(type, json_str(condition, "type")),
-                          ARG(status, json_str(condition, "status")),
-                          ARG(reason, json_str(condition, "reason")),
-                          ARG(message, json_str(condition, "message"))));
 }
 
 /* The field that says that the object is not meant to run, or NULL. */
@@ -129,10 +133,8 @@ static void report_condition(struct inquiry *inquiry, const cJSON *object, const
         assume(finding, "object-is-meant-to-be-ready");
     if (finding && names_failure(condition))
         json_set_bool(finding, "isFailure", true);
-    if (below && !off && (!is_custom_object(object) || !names_failure(condition))) {
-        mark_consequence(finding, below);
-        inquiry->last_stuck = below;
-    }
+    if (!off && (!is_custom_object(object) || !names_failure(condition)))
+        mark_consequence(inquiry, finding, below);
 }
 
 /* The one that says most. */

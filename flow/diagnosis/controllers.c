@@ -170,7 +170,8 @@ static void add_state(const struct search *search, cJSON *finding, const cJSON *
     int64_t silent = inquiry_age(inquiry, lease, "spec.renewTime");
     if (*holder && (!is_held || silent > json_int(lease, "spec.leaseDurationSeconds", INT64_MAX)))
         add_detail(finding, SAY("controller/lease", ARG(lease, name_of(lease)), ARG(holder, holder),
-                                ARG(isOwn, is_held), ARG(age, time_human_duration(silent, age))));
+                                ARG(isOwn, is_held),
+                                ARG(age, silent ? time_human_duration(silent, age) : NULL)));
 }
 
 /* finding: NULL if the object has none. */

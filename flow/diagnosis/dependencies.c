@@ -179,7 +179,7 @@ static void explain_backend(const struct need *need, const cJSON *service, const
     bool waits = examine(inquiry, service);
     cJSON *cause = cause_below(inquiry, service);
     explain_hop(need, hop);
-    mark_consequence(need->finding, cause);
+    mark_consequence(inquiry, need->finding, cause);
     if (!cause && (waits || field_is(hop, "cause", "pods-not-ready,no-endpoints")))
         json_set_str(need->finding, "reason", "dependency-starting");
 }
@@ -198,7 +198,7 @@ static void examine_peer(const struct need *need)
                                       ARG(replicas, json_int(set, "spec.replicas", 1)),
                                       ARG(policy, json_str(set, "spec.podManagementPolicy"))));
     } else if (examine(inquiry, peer)) {
-        mark_consequence(need->finding, cause_below(inquiry, peer));
+        mark_consequence(inquiry, need->finding, cause_below(inquiry, peer));
         if (!cause_below(inquiry, peer))
             json_set_str(need->finding, "reason", "dependency-starting");
     }
@@ -209,7 +209,8 @@ static bool explain_alias(const struct need *need, const cJSON *service)
     if (!need->fails || !examine(need->container->inquiry, service))
         return false;
     explain(need->finding, SAY("external-name", ARG(connects, need->connects)));
-    mark_consequence(need->finding, cause_below(need->container->inquiry, service));
+    mark_consequence(need->container->inquiry, need->finding,
+                     cause_below(need->container->inquiry, service));
     return true;
 }
 

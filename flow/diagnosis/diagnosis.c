@@ -168,6 +168,7 @@ cJSON *diagnose_all(struct api *api, const struct kinds *kinds, const char *name
     __attribute__((cleanup(inquiry_clear))) struct inquiry inquiry;
     inquiry_init(&inquiry, api, kinds);
     inquiry.may_fetch = inquiry.reader.may_vary = may_fetch;
+    inquiry.spans_cluster = !namespace;
     if (!examine_everything(&inquiry, namespace, err))
         return NULL;
     cJSON *diagnosis = verdict_of(&inquiry, true);

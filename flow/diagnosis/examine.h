@@ -59,6 +59,8 @@ cJSON *verdict_of(struct inquiry *inquiry, bool by_cause);
 /* How to look after a component. host: NULL for any control plane machine. */
 void advise_on_host(struct inquiry *inquiry, cJSON *finding, const char *host,
                     const char *component);
+void advise_on_node(struct inquiry *inquiry, cJSON *finding, const char *node,
+                    const cJSON *condition);
 /* "sandbox", "kind", "machines", "other" for another Kubernetes, or "unseen". */
 const char *kind_of_hosts(struct inquiry *inquiry);
 

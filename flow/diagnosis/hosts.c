@@ -22,3 +22,14 @@ void advise_on_host(struct inquiry *inquiry, cJSON *finding, const char *host,
     advise(finding, SAY("host", ARG(hosts, kind_of_hosts(inquiry)), ARG(host, host),
                         ARG(component, component)));
 }
+
+void advise_on_node(struct inquiry *inquiry, cJSON *finding, const char *node,
+                    const cJSON *condition)
+{
+    const char *message = json_str_or(condition, "message", "");
+    add_detail(finding, QUOTE(message));
+    advise_on_host(inquiry, finding, node,
+                   strstr(message, "container runtime is down") ? "containerd" : "kubelet");
+    if (finding)
+        json_set_str(finding, "host", node);
+}

@@ -54,6 +54,7 @@ struct inquiry {
     bool has_doubt;           /* health is not verified; a note says why */
     bool is_blind;            /* the doubt is so great that health is unknown */
     size_t paths_traced, routes_fetched;
+    bool spans_cluster;  /* each finding is then shown with its namespace */
     bool may_fetch;      /* see diagnose() */
     bool has_idle_route; /* no recent request through it has succeeded */
     bool lacks_traffic, has_skipped_logs;
@@ -129,7 +130,7 @@ void explain(cJSON *finding, const struct phrase *explanation);
 /* For a hint: following advice could break a program that works. */
 void drop_advice(cJSON *finding);
 /* Records that the finding only follows from another; either may be NULL. */
-void mark_consequence(cJSON *finding, cJSON *cause);
+void mark_consequence(struct inquiry *inquiry, cJSON *finding, cJSON *cause);
 
 void add_note(struct inquiry *inquiry, const struct phrase *phrase);
 /* A note that keeps health from being verified. */

@@ -37,7 +37,7 @@ static void report_failed_job(struct inquiry *inquiry, const cJSON *job, const c
     else
         assume(finding, "cause-is-in-its-pods");
     if (!is_deadline)
-        mark_consequence(finding, cause);
+        mark_consequence(inquiry, finding, cause);
     if (!has_pod && !is_deadline)
         add_detail(finding, SAY("job-failed/no-pods"));
 }

@@ -29,7 +29,7 @@ static void explain_budget(struct inquiry *inquiry, cJSON *finding, const cJSON 
                             ARG(required, json_int(budget, "status.desiredHealthy", 0)),
                             ARG(healthy, json_int(budget, "status.currentHealthy", 0)),
                             ARG(expected, json_int(budget, "status.expectedPods", 0))));
-    mark_consequence(finding, cause);
+    mark_consequence(inquiry, finding, cause);
     if (cause)
         return;
     fix_name(finding, budget,
@@ -109,13 +109,19 @@ void examine_budget(struct inquiry *inquiry, const cJSON *budget)
 {
     if (json_int(budget, "status.disruptionsAllowed", 0) > 0)
         return;
-    const cJSON *pods =
-        inquiry_pods(inquiry, namespace_of(budget), json_path(budget, "spec.selector"));
+    const cJSON *pod,
+        *pods = inquiry_pods(inquiry, namespace_of(budget), json_path(budget, "spec.selector"));
     if (pods && !pods->child) {
         add_note(inquiry, SAY("disruption-budget/no-pods"));
         return;
     }
-    explain_budget(inquiry, report(inquiry, budget, STUCK, "apiserver", SAY("disruption-budget")),
+    bool is_fault = field_is(condition_of(budget, "DisruptionAllowed"), "reason", "SyncFailed");
+    cJSON_ArrayForEach (pod, pods)
+        is_fault = is_fault || (!pod_has_ended(pod) && (!condition_is(pod, "Ready", "True") ||
+                                                        is_wanted_gone(inquiry, pod)));
+    explain_budget(inquiry,
+                   report(inquiry, budget, is_fault ? STUCK : AS_CONFIGURED, "apiserver",
+                          SAY("disruption-budget")),
                    budget);
 }
 
@@ -150,10 +156,7 @@ void examine_node(struct inquiry *inquiry, const cJSON *node)
                    is_ready ? SAY("node-not-ready")
                             : SAY("node-pressure", ARG(type, json_str(condition, "type"))));
         confirm_part(finding, node, condition);
-        add_detail(finding, QUOTE(json_str_or(condition, "message", "")));
-        advise_on_host(inquiry, finding, name, "kubelet");
-        if (finding)
-            json_set_str(finding, "host", name);
+        advise_on_node(inquiry, finding, name, condition);
     }
     check_component(inquiry, node,
                     (struct duty){"kube-proxy", name, SAY("action/keep-services-rules")});

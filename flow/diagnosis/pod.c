@@ -5,19 +5,6 @@
 
 enum { SLOW_START_SECONDS = 60, HOOK_SECONDS = 30 };
 
-static void report_node_not_ready(struct inquiry *inquiry, const cJSON *pod, const char *node,
-                                  const char *message)
-{
-    cJSON *finding =
-        report(inquiry, pod, STUCK, "kubelet", SAY("node-not-ready/pod", ARG(node, node)));
-    const cJSON *object = inquiry_get(inquiry, "nodes", NULL, node, NULL);
-    confirm_part(finding, object, condition_of(object, "Ready"));
-    add_detail(finding, QUOTE(message));
-    advise_on_host(inquiry, finding, node, "kubelet");
-    if (finding)
-        json_set_str(finding, "host", node);
-}
-
 bool check_node_of_pod(struct inquiry *inquiry, const cJSON *pod)
 {
     const char *name = json_str_or(pod, "spec.nodeName", "");
@@ -41,8 +28,10 @@ bool check_node_of_pod(struct inquiry *inquiry, const cJSON *pod)
                      !json_path(pod, "spec.readinessGates");
     if (!is_marked && (!node || condition_is(node, "Ready", "True")))
         return false;
-    report_node_not_ready(inquiry, pod, name,
-                          json_str_or(condition_of(node, "Ready"), "message", ""));
+    cJSON *finding =
+        report(inquiry, pod, STUCK, "kubelet", SAY("node-not-ready/pod", ARG(node, name)));
+    confirm_part(finding, node, condition_of(node, "Ready"));
+    advise_on_node(inquiry, finding, name, condition_of(node, "Ready"));
     return true;
 }
 

@@ -58,7 +58,8 @@ static const cJSON *unfinished_release(struct inquiry *inquiry, const char *name
 void follow_release(struct inquiry *inquiry, const cJSON *object)
 {
     const cJSON *top = inquiry->depth == 1 ? top_owner(inquiry, object) : object;
-    if (*namespace_of(top))
+    /* A ReplicaSet has copies of its Deployment's annotations. */
+    if (*namespace_of(top) && !json_path(top, "metadata.ownerReferences"))
         examine(inquiry, unfinished_release(inquiry, namespace_of(top),
                                             json_path(top, "metadata.uid") ? top : NULL));
 }
@@ -92,7 +93,7 @@ void examine_release(struct inquiry *inquiry, const cJSON *release)
     confirm_field(finding, release, "metadata.labels.status");
     if (!has_failed)
         assume(finding, "helm-has-stopped");
-    mark_consequence(finding, below);
+    mark_consequence(inquiry, finding, below);
 }
 
 /* A pod that Helm has given up waiting for is no longer in progress. */

@@ -3,10 +3,9 @@
 
 enum { FINDINGS_MAX = 500, NOTES_MAX = 10 };
 
-/* With its namespace, unless that is where the walk began. The caller frees it. */
-static char *title_of(const struct inquiry *inquiry, const cJSON *object)
+/* With its namespace, unless that is the one of `first`. The caller frees it. */
+static char *title_of(const cJSON *object, const cJSON *first)
 {
-    const cJSON *first = inquiry->depth ? inquiry->chain[0].object : object;
     const char *home = field_is(first, "kind", "Namespace") ? name_of(first) : namespace_of(first),
                *namespace = same_text(namespace_of(object), home) ? "" : namespace_of(object);
     return mem_printf("%s %s%s%s", kind_of(object), namespace, *namespace ? "/" : "",
@@ -26,11 +25,13 @@ static cJSON *new_finding(const struct inquiry *inquiry, const cJSON *object, en
         json_set_bool(finding, "intended", true);
     json_set(finding, "object", reference_to(object));
     json_set_int(finding, "count", 1);
-    cleanup_free char *title = title_of(inquiry, object);
+    const cJSON *first =
+        inquiry->depth && !inquiry->spans_cluster ? inquiry->chain[0].object : object;
+    cleanup_free char *title = title_of(object, first);
     json_set_str(finding, "title", title);
     cJSON *chain = json_ensure_array(finding, "chain");
     for (const struct visit *at = inquiry->chain; at < inquiry->chain + inquiry->depth; at++) {
-        cleanup_free char *link = title_of(inquiry, at->object);
+        cleanup_free char *link = title_of(at->object, first);
         json_append_str(chain, link);
         if (field_is(at->object, "kind", "CronJob"))
             json_set_str(finding, "cronJob", name_of(at->object));
@@ -120,11 +121,12 @@ void drop_advice(cJSON *finding)
     json_remove(finding, "fix");
 }
 
-void mark_consequence(cJSON *finding, cJSON *cause)
+void mark_consequence(struct inquiry *inquiry, cJSON *finding, cJSON *cause)
 {
     if (!finding || !cause || finding == cause || json_get(cause, "followsFrom") ||
         json_get(finding, "followsFrom"))
         return;
+    inquiry->last_stuck = cause;
     json_set(finding, "followsFrom", json_dup(json_get(cause, "object")));
     cJSON_AddItemToArray(json_ensure_array(cause, "affects"),
                          json_dup(json_get(finding, "object")));

@@ -92,13 +92,9 @@ static void find_causes(struct inquiry *inquiry, const struct visit *visit)
         const cJSON *object = visit->found[i].object;
         cJSON *finding = visit->found[i].finding;
         add_own_words(inquiry, finding, object);
-        for (const struct edge *edge = edges; edge < edges + ARRAY_LEN(edges); edge++) {
-            if (edge->stage != CAUSE || !is_one_of(object, edge->from))
-                continue;
-            cJSON *cause = edge->find_cause(inquiry, object, finding);
-            mark_consequence(finding, cause);
-            inquiry->last_stuck = cause ? cause : inquiry->last_stuck;
-        }
+        for (const struct edge *edge = edges; edge < edges + ARRAY_LEN(edges); edge++)
+            if (edge->stage == CAUSE && is_one_of(object, edge->from))
+                mark_consequence(inquiry, finding, edge->find_cause(inquiry, object, finding));
     }
 }
 

@@ -99,6 +99,15 @@ static bool explain_call(struct inquiry *inquiry, cJSON *finding, const cJSON *o
     return true;
 }
 
+/* Names are unique only within a configuration, so the error has to have its address too. */
+static bool is_called_in(const cJSON *webhook, const char *error)
+{
+    const cJSON *service = json_path(webhook, "clientConfig.service");
+    cleanup_free char *host = mem_printf("https://%s.%s.svc", json_str_or(service, "name", ""),
+                                         json_str_or(service, "namespace", ""));
+    return service ? strstr(error, host) != NULL : !strstr(error, ".svc:");
+}
+
 cJSON *find_webhook_cause(struct inquiry *inquiry, const cJSON *object, cJSON *finding)
 {
     cleanup_free char *text = json_text(finding),
@@ -109,10 +118,13 @@ cJSON *find_webhook_cause(struct inquiry *inquiry, const cJSON *object, cJSON *f
         return NULL;
     const cJSON *configuration, *webhook;
     cJSON *cause = NULL;
+    bool is_gone = json_get(finding, "refusal") && name;
     for (size_t i = 0; i < ARRAY_LEN(types); i++)
         cJSON_ArrayForEach (configuration, inquiry_list(inquiry, types[i], NULL, NULL))
             cJSON_ArrayForEach (webhook, json_get(configuration, "webhooks")) {
-                bool has_failed = name && field_is(webhook, "name", name);
+                bool has_failed =
+                    name && field_is(webhook, "name", name) && is_called_in(webhook, text);
+                is_gone &= !has_failed;
                 if (!has_failed && !must_admit(inquiry, webhook, object, creates_pods))
                     continue;
                 cJSON *below =
@@ -126,5 +138,11 @@ cJSON *find_webhook_cause(struct inquiry *inquiry, const cJSON *object, cJSON *f
                                             ARG(name, name_of(configuration))));
                 cause = has_failed && below ? below : cause;
             }
+    /* A controller reports its last attempt, and waits up to 17 minutes before the next. */
+    if (name && !cause && !json_get(finding, "reason"))
+        assume(finding, "call-still-fails");
+    if (is_gone && inquiry_list(inquiry, types[0], NULL, NULL) &&
+        inquiry_list(inquiry, types[1], NULL, NULL))
+        explain(finding, SAY("webhook-gone"));
     return cause;
 }

@@ -190,7 +190,7 @@ static void check_broken_old_pod(struct inquiry *inquiry, const cJSON *set, cons
                    SAY("old-pod-blocks-rollout", ARG(pod, name_of(pod)),
                        ARG(onDelete, field_is(set, "spec.updateStrategy.type", "OnDelete"))));
         cite_part(finding, set, json_path(set, "status.updateRevision"));
-        mark_consequence(symptom, finding);
+        mark_consequence(inquiry, symptom, finding);
         return;
     }
 }

@@ -187,7 +187,7 @@ const struct message messages_for_cluster[] = {
      "{hosts=sandbox?Run `skiff status`. `skiff host-start {host?{host}|cp-1}` starts a host that is off, and `skiff host {host?{host}|cp-1} sv up {component}` a stopped service.}"
      "{hosts=kind?Check that the node's container runs (`docker ps -a`), then run `docker exec {host?{host}|HOST} skiff status`.}"
      "{hosts=machines?Check that {host?{host}|a control plane machine} is on. There, run `skiff status` as root, start the service skiff-{component}, and read its log.}"
-     "{hosts=other?Check that {host?{host}|a control plane machine} is on and that its {component} runs ({component=kubelet?with systemd: `journalctl -u kubelet`|`kubectl -n kube-system get pods`}).}"
+     "{hosts=other?Check that {host?{host}|a control plane machine} is on and that its {component} runs ({component=kubelet?with systemd: `journalctl -u kubelet`|{component=containerd?with systemd: `journalctl -u containerd`|`kubectl -n kube-system get pods`}}).}"
      "{hosts=unseen?Ask an administrator to check the {component} on {host?{host}|a control plane machine}.}"},
     {0},
 };

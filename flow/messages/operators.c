@@ -6,7 +6,7 @@
 const struct message messages_for_operators[] = {
     {"said/event", "The {kind}'s last warning is {reason}: {message}", NULL},
     {"said/condition", "The {kind} reports {type}={status}{reason? ({reason})}: {message}", NULL},
-    {"condition/off", "Its {field} is {value}.", NULL},
+    {"condition/off", "It has {field}: {value}.", NULL},
     {"condition/event", "has a recent warning, {reason}: {message}", NULL},
     {"reference/missing", "The {kind} {name}, which it names in {path}, does not exist.", NULL},
     {"reference/maker", "{kind} {maker} may be meant to create {name}.", NULL},
@@ -15,7 +15,7 @@ const struct message messages_for_operators[] = {
      "No Deployment or StatefulSet of the cluster was recognized as its controller.", NULL},
     {"controller/log", "The controller's pod {pod} logs: {line}", NULL},
     {"controller/lease",
-     "The controller's Lease {lease} is held by {holder}{isOwn?|, which is not one of its pods}, and was last renewed {age} ago.",
+     "The controller's Lease {lease} is held by {holder}{isOwn?|, which is not one of its pods}.{age? It was last renewed {age} ago.}",
      NULL},
     {"scaled-to-zero/controller", "is scaled to 0, and seems to be a controller that is needed.",
      "Scale it up."},
@@ -37,5 +37,7 @@ const struct message messages_for_operators[] = {
     {"release/pod",
      "{hook?It is a {hook} hook of|It belongs to} the Helm release {release}, which {hasFailed?has failed|is not finished}.{hook?| With --wait, Helm runs post-install and post-upgrade hooks only after this pod is ready.}",
      NULL},
+    {"webhook-gone", "That webhook has been removed since, but there has been no further attempt.",
+     "Wait for the next attempt, or cause one by changing the object."},
     {0},
 };
