@@ -12,6 +12,7 @@ struct mask {
     struct strmap names;   /* the words of the fields that are kept */
     struct strmap logged;  /* the words of logs */
     struct strmap secrets; /* words of free text that may be credentials */
+    struct strmap learned; /* hashes of values, because pods repeat their template */
 };
 
 void mask_clear(struct mask *mask);

@@ -1,6 +1,8 @@
 /* The list of the fields that are kept. What happens to a value is decided on the way down to it,
  * one key at a time, so the same rules apply to whole objects, to evidence and to the timeline's
  * changes. A string that no rule names is removed. */
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -83,7 +85,12 @@ static enum rule rule_of_value(const char *parent, const char *name)
 static enum rule rule_in_built_in(const char *parent, const char *key, const char *name)
 {
     PATTERN(time, "(?-i)(Time|Timestamp|At)\\z");
-    if (one_of(key, "command,args,url") || (same_text(key, "path") && same_text(parent, "httpGet")))
+    if (same_text(key, "path") && same_text(parent, "httpGet"))
+        return FREE_TEXT;
+    if (bsearch((const void *)&key, (const void *)name_fields, ARRAY_LEN(name_fields),
+                sizeof *name_fields, text_compare))
+        return NAME;
+    if (one_of(key, "command,args,url"))
         return FREE_TEXT;
     if (same_text(key, "value"))
         return rule_of_value(parent, name);
@@ -95,11 +102,7 @@ static enum rule rule_in_built_in(const char *parent, const char *key, const cha
         return HIDDEN;
     if (one_of(key, OPEN_MAPS) || (same_text(key, "options") && same_text(parent, "flexVolume")))
         return REMOVED;
-    return bsearch(&key, (const void *)name_fields, ARRAY_LEN(name_fields), sizeof *name_fields,
-                   text_compare) ||
-                   one_of(key, NAME_MAPS) || pattern_test(&time, key)
-               ? NAME
-               : BUILT_IN;
+    return one_of(key, NAME_MAPS) || pattern_test(&time, key) ? NAME : BUILT_IN;
 }
 
 static enum rule rule_in_custom(const char *parent, const char *key)
@@ -235,21 +238,31 @@ static bool reduce(const struct mask *mask, struct place at, cJSON *node)
     return at.rule != CUSTOM || node->child || !had_members || same_text(at.key, "status");
 }
 
+static void learn_string(struct mask *mask, struct place at, const char *text)
+{
+    char hash[24];
+    snprintf(hash, sizeof hash, "%" PRIx64,
+             text_hash(text_hash(text_hash(TEXT_HASH_START + at.rule, at.key), at.name), text));
+    if (at.rule == MESSAGE || !strmap_add(&mask->learned, hash))
+        return;
+    cleanup_free char *name = at.rule == NAME ? mask_string(mask, at, text) : NULL;
+    if (name)
+        mask_learn_name(mask, name);
+    else
+        mask_learn_free_text(mask, at.rule == CUSTOM ? at.key : at.name, text);
+}
+
 static void learn(struct mask *mask, struct place at, const cJSON *node)
 {
-    if (cJSON_IsString(node) && at.rule == NAME) {
-        cleanup_free char *name = mask_string(mask, at, node->valuestring);
-        mask_learn_name(mask, name);
-    } else if (cJSON_IsString(node) && at.rule != MESSAGE) {
-        mask_learn_free_text(mask, at.rule == CUSTOM ? at.key : at.name, node->valuestring);
-    }
+    if (cJSON_IsString(node))
+        learn_string(mask, at, node->valuestring);
     const cJSON *child;
     cJSON_ArrayForEach (child, node) {
         if (child->string && (at.rule == DATA || at.rule == NAME))
             mask_learn_name(mask, child->string);
         if (!child->string ||
             !one_of(child->string,
-                    "fieldsV1,changes,kubectl.kubernetes.io/last-applied-configuration"))
+                    "managedFields,changes,kubectl.kubernetes.io/last-applied-configuration"))
             learn(mask, place_of(at, node, child), child);
     }
 }

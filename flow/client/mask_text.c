@@ -66,6 +66,7 @@ void mask_clear(struct mask *mask)
     strmap_clear(&mask->names, NULL);
     strmap_clear(&mask->logged, NULL);
     strmap_clear(&mask->secrets, NULL);
+    strmap_clear(&mask->learned, NULL);
 }
 
 void mask_learn_name(struct mask *mask, const char *name)
@@ -131,7 +132,7 @@ static bool is_derived(const struct token *token)
     PATTERN(upper_case, "(?-i)\\A[A-Z][A-Z\\d_]+\\z");
     PATTERN(setting, "\\A(:\\d{2,5}\\b| ?= ?[^\\s=]|\"?: +\\S)");
     char next[12];
-    snprintf(next, sizeof next, "%s", token->end);
+    snprintf(next, sizeof next, "%.*s", (int)sizeof next - 1, token->end);
     if (!looks_like_words(token->text))
         return false;
     if (*next == '(') /* a function */
