@@ -65,6 +65,7 @@ enum rule {
     MESSAGE,
     FREE_TEXT,
     NGINX_SETTING, /* free text that has to remain valid */
+    ROUTE_PATH,    /* loses what looks like a token, and has to remain valid too */
     HIDDEN,        /* only its presence is kept */
     REMOVED,
 };
@@ -77,16 +78,18 @@ struct place {
 
 static enum rule rule_of_value(const char *parent, const char *name)
 {
-    return same_text(parent, "env") || same_text(name, "Host")                   ? FREE_TEXT
-           : one_of(parent, "addresses,options,path,sysctls,taints,tolerations") ? NAME
-                                                                                 : HIDDEN;
+    if (same_text(parent, "path"))
+        return ROUTE_PATH;
+    return same_text(parent, "env") || same_text(name, "Host")              ? FREE_TEXT
+           : one_of(parent, "addresses,options,sysctls,taints,tolerations") ? NAME
+                                                                            : HIDDEN;
 }
 
 static enum rule rule_in_built_in(const char *parent, const char *key, const char *name)
 {
     PATTERN(time, "(?-i)(Time|Timestamp|At)\\z");
-    if (same_text(key, "path") && same_text(parent, "httpGet"))
-        return FREE_TEXT;
+    if (same_text(key, "path") && one_of(parent, "httpGet,paths"))
+        return same_text(parent, "paths") ? ROUTE_PATH : FREE_TEXT;
     if (bsearch((const void *)&key, (const void *)name_fields, ARRAY_LEN(name_fields),
                 sizeof *name_fields, text_compare))
         return NAME;
@@ -180,15 +183,15 @@ static char *mask_string(const struct mask *mask, struct place at, const char *t
     PATTERN(stars, "\\*\\*\\*");
     switch (at.rule) {
     case NAME:
-        /* A label's key says what it is. Those of the API, such as `key`, do not. */
-        return redact_value(
-            strpbrk(at.key, "-_./") || one_of(at.key, "password,token") ? at.key : "", text);
+        return redact_value(at.key, text); /* a label may be called api-key */
     case MESSAGE:
         return mask_message(mask, text);
     case FREE_TEXT:
         return mask_free_text(mask, at.name, text);
-    case NGINX_SETTING: {
-        cleanup_free char *masked = mask_free_text(mask, "", text);
+    case NGINX_SETTING:
+    case ROUTE_PATH: {
+        cleanup_free char *masked = at.rule == ROUTE_PATH ? mask_message_strictly(mask, text)
+                                                          : mask_free_text(mask, "", text);
         return pattern_replace(&stars, masked, "masked");
     }
     case CUSTOM:
@@ -310,8 +313,10 @@ static cJSON *mask_at(const struct mask *mask, const char *group, const char *pa
     const cJSON *part;
     cJSON_ArrayForEach (part, parts) {
         const char *key = match_group(part, 0);
-        if (at.rule == ANNOTATIONS || at.rule == DATA) { /* their keys have dots */
-            rest = pattern_find(path, "(?:annotations|\\Adata)(?:\\.|\\[')(.+?)(?:'\\])?\\z");
+        if (at.rule == ANNOTATIONS || at.rule == DATA ||
+            (at.rule == NAME && one_of(at.key, NAME_MAPS))) { /* their keys have dots */
+            rest = pattern_find(
+                path, "(?:annotations|labels|selector|\\Adata)(?:\\.|\\[')(.+?)(?:'\\])?\\z");
             at = descend(at, rest ? rest : "", "");
             break;
         }
@@ -319,8 +324,6 @@ static cJSON *mask_at(const struct mask *mask, const char *group, const char *pa
             name = match_group(part, 1);
             continue;
         }
-        if (at.rule == NAME && one_of(at.key, NAME_MAPS))
-            break;
         at.rule = at.rule == NAME ? BUILT_IN : at.rule;
         at = descend(at, key, name);
     }

@@ -80,6 +80,11 @@ void mask_learn_log(struct mask *mask, const char *log)
     add_words(&mask->logged, shown);
 }
 
+static bool is_port_in(const char *word, const char *text)
+{
+    return strlen(word) <= SHORT_MAX && !word[strspn(word, "0123456789")] && !same_text(word, text);
+}
+
 void mask_learn_free_text(struct mask *mask, const char *name, const char *text)
 {
     cleanup_free char *redacted = redact_value(strpbrk(text, " \n") ? "" : name, text);
@@ -88,7 +93,7 @@ void mask_learn_free_text(struct mask *mask, const char *name, const char *text)
     const char *at = text;
     for (char *token; (token = next_run(&at, is_in_token)); free(token))
         EACH_WORD(word, token)
-    if (strlen(word) >= SECRET_MIN && !is_in_vocabulary(word) &&
+    if (strlen(word) >= SECRET_MIN && !is_in_vocabulary(word) && !is_port_in(word, text) &&
         (!strmap_has(&left, word) || (strlen(token) >= RANDOM_MIN && looks_random(word))))
         strmap_add(&mask->secrets, word);
 }

@@ -67,6 +67,15 @@ const cJSON *find_named(const cJSON *items, const char *name)
     return NULL;
 }
 
+bool has_string(const cJSON *node, const char *text)
+{
+    const cJSON *child;
+    cJSON_ArrayForEach (child, node)
+        if (has_string(child, text))
+            return true;
+    return cJSON_IsString(node) && same_text(node->valuestring, text);
+}
+
 int64_t seconds_at(const cJSON *object, const char *path)
 {
     const char *text = json_str(object, path);

@@ -20,6 +20,7 @@ bool pod_has_ended(const cJSON *pod);
 bool field_is(const cJSON *object, const char *path, const char *values);
 /* The item of an array whose `name` this is. */
 const cJSON *find_named(const cJSON *items, const char *name);
+bool has_string(const cJSON *node, const char *text);      /* at any depth */
 int64_t seconds_at(const cJSON *object, const char *path); /* a timestamp; 0 if it is absent */
 /* The first item of the array at this path. */
 const cJSON *first_at(const cJSON *object, const char *path);

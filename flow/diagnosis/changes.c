@@ -230,6 +230,25 @@ static struct survey begin(struct inquiry *inquiry, const cJSON *object, int64_t
                            .changes = cJSON_CreateArray()};
 }
 
+/* A webhook or policy may have given the pod what is wrong with it. */
+static void add_mutations(struct inquiry *inquiry, cJSON *finding, const cJSON *pod)
+{
+    static const char *const lists[] = {"spec.initContainers", "spec.containers"};
+    const cJSON *workload = top_owner(inquiry, pod), *template = template_of(workload), *container;
+    if (!template || !field_is(pod, "kind", "Pod") || first_at(finding, "changes"))
+        return;
+    if (!json_equal_at(pod, template, "spec.nodeSelector"))
+        add_detail(finding, SAY("change/admission", ARG(container, "")));
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        cJSON_ArrayForEach (container, json_path(pod, lists[i]))
+            if (!json_equal_at(
+                    container,
+                    find_named(json_path(template, lists[i]), json_str_or(container, "name", "")),
+                    "image"))
+                add_detail(finding,
+                           SAY("change/admission", ARG(container, json_str(container, "name"))));
+}
+
 void add_changes(struct inquiry *inquiry, cJSON *finding, const cJSON *const *pods, size_t count)
 {
     if (!finding)
@@ -241,6 +260,7 @@ void add_changes(struct inquiry *inquiry, cJSON *finding, const cJSON *const *po
     for (size_t i = 0; i < count; i++)
         survey_pod(&survey, pods[i]);
     conclude(&survey, finding);
+    add_mutations(inquiry, finding, *pods);
 }
 
 void add_own_changes(struct inquiry *inquiry, cJSON *finding, const cJSON *object)

@@ -2,7 +2,6 @@
  * that bears it out: a rule that only rewords the error adds a guess and no knowledge. They are
  * tried from the most specific to the most general. The log line counts among the evidence, so such
  * a cause is never more than likely. */
-#include <signal.h>
 #include "flow/diagnosis/targets.h"
 
 /* An emptyDir hides the image's files and is lost with the pod, which suits only scratch files. */
@@ -21,21 +20,7 @@ static bool explain_read_only_root(const struct container *container, cJSON *fin
     explain(finding, SAY("read-only/root", ARG(path, path), ARG(scratch, scratch)));
     confirm_part(finding, container->pod, setting);
     if (scratch)
-        fix_by_empty_dir(container, finding, scratch, NULL);
-    return true;
-}
-
-/* A write to a mapped file on a full tmpfs raises SIGBUS. */
-static bool explain_shared_memory(const struct container *container, cJSON *finding,
-                                  const char *log)
-{
-    if (container_mount_at(container, "/dev/shm") ||
-        (json_int(finding, "symptom.arguments.code", 0) != 128 + SIGBUS &&
-         !(pattern_occurs(log, "no space left|ENOSPC") &&
-           pattern_occurs(log, "/dev/shm|shared memory"))))
-        return false;
-    explain(finding, SAY("volume-full/shared-memory"));
-    fix_by_empty_dir(container, finding, "/dev/shm", "Memory");
+        fix_by_empty_dir(container, finding, scratch);
     return true;
 }
 
@@ -53,8 +38,8 @@ bool explain_by_spec(const struct container *container, cJSON *finding,
                      const struct logged_error *error)
 {
     static bool (*const explainers[])(const struct container *, cJSON *, const char *) = {
-        explain_runtime_log, explain_command,       explain_token,          explain_settings,
-        explain_variables,   explain_shared_memory, explain_read_only_root,
+        explain_runtime_log, explain_command,   explain_token,
+        explain_settings,    explain_variables, explain_read_only_root,
     };
     for (size_t i = 0; i < ARRAY_LEN(explainers); i++) {
         if (!explainers[i](container, finding, error->passage))

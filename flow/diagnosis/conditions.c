@@ -110,7 +110,8 @@ static enum urgency urgency_of(struct inquiry *inquiry, const cJSON *object, con
     if (has_reported(inquiry) || inquiry_age_of_spec(inquiry, object) < SETTLING_SECONDS)
         return WORKING;
     /* Nobody has asked for it, and nothing that was examined waits for it. */
-    return is_unasked(inquiry) ? HINT : STUCK;
+    return inquiry->depth == 2 && field_is(inquiry->chain[0].object, "kind", "Namespace") ? HINT
+                                                                                          : STUCK;
 }
 
 static void report_condition(struct inquiry *inquiry, const cJSON *object, const cJSON *condition)
@@ -129,7 +130,7 @@ static void report_condition(struct inquiry *inquiry, const cJSON *object, const
     add_detail(finding, QUOTE(json_str_or(condition, "message", json_str(condition, "error"))));
     if (off)
         add_detail(finding, SAY("condition/off", ARG(field, off->string), ARG(value, off)));
-    if (is_custom_object(object) && !text_after(json_str(object, "apiVersion"), "gateway."))
+    if (is_custom_object(object))
         assume(finding, "object-is-meant-to-be-ready");
     if (finding && names_failure(condition))
         json_set_bool(finding, "isFailure", true);

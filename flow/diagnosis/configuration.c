@@ -96,15 +96,6 @@ bool check_sources(struct inquiry *inquiry, const cJSON *pod, const cJSON *part,
     return inquiry->reported != before;
 }
 
-cJSON *check_later_needs(struct inquiry *inquiry, const cJSON *object, cJSON *finding)
-{
-    /* An init container that is at work may create what the others need. */
-    if (field_is(finding, "state", "stuck") &&
-        (field_is(object, "status.phase", "Pending") || json_get(finding, "refusal")))
-        check_sources(inquiry, object, json_get(template_of(object), "spec"), "");
-    return NULL;
-}
-
 /* When the history last saw the data change: 0 for never, and -1 if it does not know. A key that
  * was added does not count, because it may be for another reader. */
 static int64_t recorded_change(struct inquiry *inquiry, const cJSON *source, const char *kind,

@@ -61,9 +61,7 @@ void fix_part(const struct container *container, cJSON *finding, const cJSON *pa
 void fix_container(const struct container *container, cJSON *finding, const char *field,
                    cJSON *value);
 void fix_pod(const struct container *container, cJSON *finding, const char *field, cJSON *value);
-/* medium may be NULL. */
-void fix_by_empty_dir(const struct container *container, cJSON *finding, const char *directory,
-                      const char *medium);
+void fix_by_empty_dir(const struct container *container, cJSON *finding, const char *directory);
 
 /* --- startup.c, images.c --- */
 /* crun logs as JSON that it could not execute the program. */

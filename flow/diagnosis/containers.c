@@ -23,6 +23,12 @@ static const cJSON *probe_of(const struct container *container, const char *kind
     return json_get(container->spec, field);
 }
 
+static const cJSON *probe_failure(const struct container *container, const char *kind)
+{
+    cleanup_free char *words = mem_printf("%s probe ", kind);
+    return probe_of(container, kind) ? event_of(container, "Unhealthy", words) : NULL;
+}
+
 /* What would be worth waiting for is stuck if the cluster confirms its cause, or if waiting cannot
  * fix that. The same goes for an error that keeps coming and is not about reaching something. */
 static void promote_if_explained(const struct container *container, cJSON *finding,
@@ -62,8 +68,7 @@ static void look_into(const struct container *container, cJSON *finding, const c
         recurring_error(has_exited && !probe ? NULL : log, container->inquiry->now, 0);
     if (!error.is_last && (error.count < 2 || !(error.is_ongoing || has_exited)))
         error = last_error(log);
-    cleanup_free char *words = mem_printf("%s probe ", probe ? probe : "");
-    const cJSON *failure = probe ? event_of(container, "Unhealthy", words) : NULL;
+    const cJSON *failure = probe ? probe_failure(container, probe) : NULL;
     cite_event(finding, failure);
     if (!json_get(finding, "reason") && !field_is(finding, "cause", "out-of-memory,hook") &&
         !(probe &&
@@ -95,12 +100,6 @@ static void add_probe(const struct container *container, cJSON *finding, const c
         add_detail(finding, SAY("probe/tcp", ARG(port, number)));
     else if (command.len)
         add_detail(finding, SAY("probe/exec", ARG(command, command.data)));
-}
-
-static const cJSON *probe_failure(const struct container *container, const char *kind)
-{
-    cleanup_free char *words = mem_printf("%s probe ", kind);
-    return probe_of(container, kind) ? event_of(container, "Unhealthy", words) : NULL;
 }
 
 static cJSON *report_probe(const struct container *container, enum urgency urgency,
@@ -276,12 +275,9 @@ static cJSON *report_exit(const struct container *container, enum urgency urgenc
 {
     struct inquiry *inquiry = container->inquiry;
     bool is_command = code == 126 || code == 127;
-    if (code == 0) {
-        cJSON *finding =
-            report(inquiry, container->pod, urgency, "kubelet",
-                   SAY("exits", ARG(role, container->title), ARG(container, container->name)));
-        return finding;
-    }
+    if (code == 0)
+        return report(inquiry, container->pod, urgency, "kubelet",
+                      SAY("exits", ARG(role, container->title), ARG(container, container->name)));
     cJSON *finding =
         report(inquiry, container->pod, urgency, "kubelet",
                SAY("crash", ARG(isInit, container->runs_to_completion),

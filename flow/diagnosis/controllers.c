@@ -215,9 +215,7 @@ cJSON *find_controller_cause(struct inquiry *inquiry, const cJSON *object, cJSON
         return NULL;
     cJSON *cause = examine_controller(inquiry, object, finding);
     /* A controller that has written the condition may have another fault as well. */
-    return is_condition && (json_get(finding, "followsFrom") || json_get(finding, "isFailure"))
-               ? NULL
-               : cause;
+    return is_condition && json_get(finding, "isFailure") ? NULL : cause;
 }
 
 void follow_controller(struct inquiry *inquiry, const cJSON *object)

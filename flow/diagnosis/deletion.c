@@ -22,17 +22,10 @@ static int64_t seconds_overdue(struct inquiry *inquiry, const cJSON *object)
     return inquiry_age(inquiry, object, "metadata.deletionTimestamp");
 }
 
-static void fix_finalizer(cJSON *finding, const cJSON *object, const char *finalizer)
-{
-    const cJSON *item;
-    cJSON_ArrayForEach (item, json_path(object, "metadata.finalizers"))
-        if (item->valuestring == finalizer)
-            fix_set(finding, object, item, "", cJSON_CreateNull());
-}
-
 static void report_foreign_finalizer(struct inquiry *inquiry, const cJSON *object,
-                                     const char *finalizer)
+                                     const cJSON *item)
 {
+    const char *finalizer = item->valuestring;
     bool is_late = seconds_overdue(inquiry, object) >= PATIENCE_SECONDS;
     cJSON *finding = report(inquiry, object, is_late ? STUCK : WORKING, NULL,
                             SAY("finalizer", ARG(finalizer, finalizer)));
@@ -43,7 +36,7 @@ static void report_foreign_finalizer(struct inquiry *inquiry, const cJSON *objec
         add_detail(finding, SAY("finalizer/manager", ARG(manager, manager)));
     set_waits_for(finding, finalizer);
     advise(finding, SAY("finalizer/remove"));
-    fix_finalizer(finding, object, finalizer);
+    fix_set(finding, object, item, "", cJSON_CreateNull());
 }
 
 static void check_claim_users(struct inquiry *inquiry, const cJSON *claim)
@@ -88,8 +81,9 @@ static void examine_dependents(struct inquiry *inquiry, const cJSON *owner)
             examine(inquiry, map);
 }
 
-static void examine_finalizer(struct inquiry *inquiry, const cJSON *object, const char *finalizer)
+static void examine_finalizer(struct inquiry *inquiry, const cJSON *object, const cJSON *item)
 {
+    const char *finalizer = item->valuestring;
     size_t before = inquiry->reported;
     if (same_text(finalizer, "kubernetes.io/pvc-protection"))
         check_claim_users(inquiry, object);
@@ -103,7 +97,7 @@ static void examine_finalizer(struct inquiry *inquiry, const cJSON *object, cons
         !one_of(
             finalizer,
             "orphan,batch.kubernetes.io/job-tracking,service.kubernetes.io/load-balancer-cleanup"))
-        report_foreign_finalizer(inquiry, object, finalizer);
+        report_foreign_finalizer(inquiry, object, item);
     const struct phrase *action = SAY("action/remove-finalizer", ARG(finalizer, finalizer));
     if (inquiry->reported == before)
         report_waiting(inquiry, object, (struct duty){"controller-manager", NULL, action}, 0);
@@ -186,5 +180,5 @@ void examine_deletion(struct inquiry *inquiry, const cJSON *object)
     cJSON_ArrayForEach (finalizer, json_path(object, "metadata.finalizers"))
         if (cJSON_IsString(finalizer) &&
             !(is_stopping && same_text(finalizer->valuestring, "batch.kubernetes.io/job-tracking")))
-            examine_finalizer(inquiry, object, finalizer->valuestring);
+            examine_finalizer(inquiry, object, finalizer);
 }

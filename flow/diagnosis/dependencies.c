@@ -52,14 +52,6 @@ static bool explain_localhost(const struct need *need)
         add_detail(need->finding, SAY("localhost/init"));
         confirm_observed(need->finding, "kubelet", json_get(sockets, "listening"));
     }
-    const cJSON *service, *port,
-        *services = inquiry_list(inquiry, "services", namespace_of(need->container->pod), NULL);
-    cJSON_ArrayForEach (service, services)
-        cJSON_ArrayForEach (port, json_path(service, "spec.ports"))
-            if (json_int(port, "port", 0) == need->port ||
-                json_int(port, "targetPort", 0) == need->port)
-                advise(need->finding, SAY("localhost/service", ARG(service, name_of(service)),
-                                          ARG(port, json_int(port, "port", 0))));
     return true;
 }
 
@@ -194,6 +186,7 @@ static void examine_peer(const struct need *need)
     if (condition_is(peer, "Ready", "True") || json_get(need->finding, "fix"))
         return;
     if (field_is(set, "kind", "StatefulSet") && text_after(name, name_of(set))) {
+        advise(need->finding, SAY("peer/own-set/advice"));
         add_detail(need->finding, SAY("peer/own-set", ARG(peer, name),
                                       ARG(replicas, json_int(set, "spec.replicas", 1)),
                                       ARG(policy, json_str(set, "spec.podManagementPolicy"))));
@@ -273,7 +266,11 @@ static bool explain_need(const struct need *need)
         explain_backend(need, service, hop);
     else
         explain_hop(need, hop);
-    if (!service && field_is(hop, "cause", "no-pods"))
+    /* The path ends at its first fault, and the Service may have another. */
+    if (field_is(hop, "cause", "dns") || json_get(hop, "blocksDNS"))
+        examine(container->inquiry, inquiry_get(container->inquiry, "services",
+                                                namespace_of(container->pod), need->host, NULL));
+    else if (!service && field_is(hop, "cause", "no-pods"))
         examine_peer(need);
     else if (field_is(hop, "cause", "no-service") &&
              find_named(json_path(container->pod, "spec.containers"), need->host))

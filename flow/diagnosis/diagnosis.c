@@ -1,5 +1,4 @@
-/* The three questions: one object, everything, and a URL. Each starts the same walk at another
- * place. */
+/* The three questions: one object, everything, and a URL. Each starts the same walk elsewhere. */
 #include "flow/diagnosis/diagnosis.h"
 #include "flow/diagnosis/examine.h"
 #include "flow/path/path.h"

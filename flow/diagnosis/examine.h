@@ -48,6 +48,7 @@ void examine_webhooks(struct inquiry *inquiry, const cJSON *configuration);
 cJSON *find_webhook_cause(struct inquiry *inquiry, const cJSON *object, cJSON *finding);
 /* An object without a UID is one that does not exist, and may be part of any release. */
 void follow_release(struct inquiry *inquiry, const cJSON *object);
+bool is_leftover_hook(struct inquiry *inquiry, const cJSON *job);
 void follow_release_parts(struct inquiry *inquiry, const cJSON *release);
 void examine_release(struct inquiry *inquiry, const cJSON *release);
 cJSON *compare_with_release(struct inquiry *inquiry, const cJSON *pod, cJSON *finding);
@@ -137,8 +138,6 @@ bool examine_containers(struct inquiry *inquiry, const cJSON *pod);
  * message: the kubelet's, or "". */
 bool check_sources(struct inquiry *inquiry, const cJSON *pod, const cJSON *part,
                    const char *message);
-/* For a pod or template that is stuck before it has come to need them. */
-cJSON *check_later_needs(struct inquiry *inquiry, const cJSON *object, cJSON *finding);
 
 /* --- templates.c --- */
 const cJSON *template_of(const cJSON *object); /* a pod is its own */

@@ -290,12 +290,3 @@ int64_t inquiry_age_of_spec(struct inquiry *inquiry, const cJSON *object)
             age = inquiry_age(inquiry, entry, "time");
     return age;
 }
-
-void add_labels(struct buf *out, const cJSON *labels)
-{
-    const cJSON *label;
-    cJSON_ArrayForEach (label, labels)
-        if (cJSON_IsString(label) && label->string)
-            buf_printf(out, "%s%s=%s", label == labels->child ? "" : ",", label->string,
-                       label->valuestring);
-}

@@ -108,8 +108,6 @@ int64_t event_time(const cJSON *event); /* of its last occurrence, in seconds; 0
 int64_t inquiry_age(struct inquiry *inquiry, const cJSON *object, const char *path);
 /* Seconds since anything but its status was last written. */
 int64_t inquiry_age_of_spec(struct inquiry *inquiry, const cJSON *object);
-/* Appends "a=b,c=d". */
-void add_labels(struct buf *out, const cJSON *labels);
 
 /* --- report.c --- */
 /* A hint is worth a look, but is no alarm: it changes neither the state nor the result of --wait.
@@ -135,8 +133,6 @@ void mark_consequence(struct inquiry *inquiry, cJSON *finding, cJSON *cause);
 void add_note(struct inquiry *inquiry, const struct phrase *phrase);
 /* A note that keeps health from being verified. */
 void add_doubt(struct inquiry *inquiry, const struct phrase *phrase);
-/* Is the object at hand examined only because it is in the namespace? */
-bool is_unasked(const struct inquiry *inquiry);
 /* True for the first call with this text. */
 bool is_first_time(struct inquiry *inquiry, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

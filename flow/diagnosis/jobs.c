@@ -4,7 +4,7 @@
 #include "flow/diagnosis/leads.h"
 #include "flow/path/sockets.h"
 
-enum { SIDECAR_SECONDS = 10, RETRY_SECONDS = 10, USUAL_RETRIES = 2 };
+enum { SIDECAR_SECONDS = 10, RETRY_SECONDS = 10, USUAL_RETRIES = 2, COMMAND_SHOWN = 160 };
 
 static bool check_suspended(struct inquiry *inquiry, const cJSON *object)
 {
@@ -117,25 +117,15 @@ static void check_completed(struct inquiry *inquiry, const cJSON *job)
                   &error);
 }
 
-static void report_running(struct inquiry *inquiry, const cJSON *job)
-{
-    const cJSON *container = first_at(job, "spec.template.spec.containers");
-    cleanup_free char *command = container_command(&(struct container){.spec = container});
-    bool is_endless =
-        container &&
-        (container_seems_endless(container) ||
-         pattern_occurs(command, "(httpd -f|daemon off|http\\.server)[^;&\\n]*\\s*\\z")) &&
-        !container->next && inquiry_age(inquiry, job, "status.startTime") > SIDECAR_SECONDS;
-    cite_part(report(inquiry, job, is_endless ? STUCK : WORKING, NULL,
-                     SAY(is_endless ? "endless-job" : "running",
-                         ARG(container, json_str(container, "name")))),
-              job, json_path(job, "status.active"));
-}
-
 void examine_job(struct inquiry *inquiry, const cJSON *job)
 {
     if (condition_is(job, "Complete", "True")) {
         check_completed(inquiry, job);
+        return;
+    }
+    if (condition_is(job, "Failed", "True") && is_leftover_hook(inquiry, job)) {
+        cite_part(report(inquiry, job, HINT, NULL, SAY("job-failed/old-hook")), job,
+                  condition_of(job, "Failed"));
         return;
     }
     if (check_suspended(inquiry, job))
@@ -161,7 +151,12 @@ void examine_job(struct inquiry *inquiry, const cJSON *job)
     } else if (has_reported(inquiry)) {
         return;
     } else if (active) {
-        report_running(inquiry, job);
+        cleanup_free char *command = container_command(&(struct container){
+                              .spec = first_at(job, "spec.template.spec.containers")}),
+                          *shown = mask_free_text(&inquiry->mask, "", command);
+        shown[strnlen(shown, COMMAND_SHOWN)] = '\0';
+        confirm_field(report(inquiry, job, WORKING, NULL, SAY("running", ARG(command, shown))), job,
+                      "status.active");
     } else if (!same_text(manager, "kubernetes.io/job-controller")) {
         cJSON *finding =
             report(inquiry, job, STUCK, NULL, SAY("operator/job", ARG(manager, manager)));
@@ -248,7 +243,4 @@ void examine_cron_job(struct inquiry *inquiry, const cJSON *cron_job)
         confirm_event(report(inquiry, cron_job, STUCK, "controller-manager",
                              SAY("schedule", ARG(message, message))),
                       warning);
-    if (field_is(cron_job, "spec.concurrencyPolicy", "Forbid") &&
-        json_path(cron_job, "status.active"))
-        add_note(inquiry, SAY("schedule/forbid", ARG(cronJob, name_of(cron_job))));
 }

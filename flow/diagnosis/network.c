@@ -2,6 +2,7 @@
  * carries the traffic there? A Service without any pod is followed to the workload whose template
  * it would select, because the cause is usually there. */
 #include "common/api/selector.h"
+#include "flow/path/pods.h"
 #include "flow/path/port.h"
 #include "flow/diagnosis/examine.h"
 #include "flow/client/patterns.h"
@@ -47,18 +48,38 @@ void add_other_ports(cJSON *finding, const cJSON *service, const cJSON *used)
                                 ARG(ports, ports)));
 }
 
-static int shared_keys(const cJSON *pod, const cJSON *selector)
+static const cJSON *pods_with(struct inquiry *inquiry, const char *namespace, const cJSON *labels)
 {
-    int score = 0;
-    const cJSON *wanted;
-    cJSON_ArrayForEach (wanted, selector) {
-        const cJSON *has = json_get(json_path(pod, "metadata.labels"), wanted->string);
-        const char *a = cJSON_GetStringValue(has), *b = cJSON_GetStringValue(wanted);
-        score += a ? 1 : 0;
-        for (; a && b && *a && *a == *b; a++, b++)
-            score++;
-    }
-    return score;
+    cleanup_json cJSON *selector = cJSON_CreateObject();
+    json_set(selector, "matchLabels", json_dup(labels));
+    return inquiry_pods(inquiry, namespace, selector);
+}
+
+/* An operator's Service for standbys or for its own bookkeeping is often empty. */
+static bool is_needed(struct inquiry *inquiry, const cJSON *service)
+{
+    const cJSON *ingress;
+    if (inquiry->depth != 2 ||
+        !field_is(inquiry->chain[0].object, "kind", "Namespace,Deployment,StatefulSet"))
+        return true;
+    cJSON_ArrayForEach (ingress, inquiry_list(inquiry, "ingresses", namespace_of(service), NULL))
+        if (has_string(json_get(ingress, "spec"), name_of(service)))
+            return true;
+    return false;
+}
+
+static void report_scaled_down(struct inquiry *inquiry, const cJSON *service, const cJSON *workload)
+{
+    /* Nobody has asked for this Service, and no pod is known to need it. */
+    bool is_parked =
+        field_is(inquiry->chain[0].object, "kind", "Namespace") &&
+        field_is(inquiry->chain[inquiry->depth - 2].object, "kind", "Namespace,Ingress,HTTPRoute");
+    cJSON *finding = report(
+        inquiry, service, is_parked ? AS_CONFIGURED : STUCK, NULL,
+        SAY("scaled-to-zero", ARG(kind, kind_of(workload)), ARG(workload, name_of(workload))));
+    confirm_field(finding, workload, "spec.replicas");
+    if (json_path(workload, "spec.replicas"))
+        fix_set(finding, workload, workload, "spec.replicas", json_create_number(1));
 }
 
 static void report_no_pods(struct inquiry *inquiry, const cJSON *service, const cJSON *selector)
@@ -70,34 +91,29 @@ static void report_no_pods(struct inquiry *inquiry, const cJSON *service, const 
         (json_int(workload, "spec.replicas", 0) && is_on_chain(inquiry, workload)))
         return;
     if (workload) {
-        cJSON *finding = report(
-            inquiry, service, is_unasked(inquiry) ? AS_CONFIGURED : STUCK, NULL,
-            SAY("scaled-to-zero", ARG(kind, kind_of(workload)), ARG(workload, name_of(workload))));
-        confirm_field(finding, workload, "spec.replicas");
-        if (json_path(workload, "spec.replicas"))
-            fix_set(finding, workload, workload, "spec.replicas", json_create_number(1));
+        report_scaled_down(inquiry, service, workload);
         return;
     }
-    cleanup_buf struct buf wanted = {0}, labels = {0};
-    add_labels(&wanted, selector);
-    cJSON *finding =
-        report(inquiry, service, STUCK, NULL, SAY("selector", ARG(selector, buf_str(&wanted))));
+    const cJSON *other,
+        *closest =
+            pods_closest(inquiry_list(inquiry, "pods", namespace_of(service), NULL), selector);
+    cJSON_ArrayForEach (other, inquiry_list(inquiry, "services", namespace_of(service), NULL))
+        if (json_path(other, "spec.selector") &&
+            is_selected(closest, json_path(other, "spec.selector")))
+            break;
+    cleanup_free char *wanted = labels_text(selector),
+                      *labels = labels_text(json_path(closest, "metadata.labels"));
+    cJSON *finding = report(inquiry, service, other && !is_needed(inquiry, service) ? HINT : STUCK,
+                            NULL, SAY("selector", ARG(selector, wanted)));
     confirm_field(finding, service, "spec.selector");
     fix_name(finding, service, "spec.selector");
-    const cJSON *pod, *closest = NULL;
-    cJSON_ArrayForEach (pod, inquiry_list(inquiry, "pods", namespace_of(service), NULL))
-        if (!closest || shared_keys(pod, selector) > shared_keys(closest, selector))
-            closest = pod;
-    add_labels(&labels, json_path(closest, "metadata.labels"));
     add_own_changes(inquiry, finding, service);
-    if (labels.len)
+    if (*labels)
         add_detail(finding,
-                   SAY("selector/closest", ARG(pod, name_of(closest)), ARG(labels, labels.data)));
-    cleanup_json cJSON *by_labels = cJSON_CreateObject();
-    json_set(by_labels, "matchLabels", json_dup(selector));
-    pod = closest ? NULL : cJSON_GetArrayItem(inquiry_pods(inquiry, NULL, by_labels), 0);
-    if (pod)
-        add_detail(finding, SAY("selector/elsewhere", ARG(namespace, namespace_of(pod))));
+                   SAY("selector/closest", ARG(pod, name_of(closest)), ARG(labels, labels)));
+    const cJSON *far = closest ? NULL : cJSON_GetArrayItem(pods_with(inquiry, NULL, selector), 0);
+    if (far)
+        add_detail(finding, SAY("selector/elsewhere", ARG(namespace, namespace_of(far))));
 }
 
 static void check_ports(struct inquiry *inquiry, const cJSON *service)
@@ -143,9 +159,7 @@ static const cJSON *selected_pods(struct inquiry *inquiry, const cJSON *service)
 {
     if (!first_at(service, "spec.selector") || field_is(service, "spec.type", "ExternalName"))
         return NULL;
-    cleanup_json cJSON *by_labels = cJSON_CreateObject();
-    json_set(by_labels, "matchLabels", json_dup(json_path(service, "spec.selector")));
-    return inquiry_pods(inquiry, namespace_of(service), by_labels);
+    return pods_with(inquiry, namespace_of(service), json_path(service, "spec.selector"));
 }
 
 void follow_selected_pods(struct inquiry *inquiry, const cJSON *service)
@@ -279,7 +293,8 @@ void examine_service(struct inquiry *inquiry, const cJSON *service)
     if (selector && selector->child)
         examine_backends(inquiry, service, selector);
     else if (count_ready_endpoints(inquiry, service) == 0) {
-        cJSON *finding = report(inquiry, service, STUCK, NULL, SAY("no-endpoints/no-selector"));
+        cJSON *finding = report(inquiry, service, is_needed(inquiry, service) ? STUCK : HINT, NULL,
+                                SAY("no-endpoints/no-selector"));
         confirm_field(finding, service, "spec.selector");
         fix_name(finding, service, "spec.selector");
     } else if (!field_is(service, "metadata.labels.component", "apiserver"))

@@ -6,6 +6,7 @@
 #include "common/api/taints.h"
 #include "common/api/volumes.h"
 #include "flow/diagnosis/examine.h"
+#include "flow/path/pods.h"
 
 enum { NODES_LOOKED_INTO = 12, NAMES_SHOWN = 3, LINES_SHOWN = 12 };
 
@@ -178,12 +179,10 @@ static void check_attraction(struct fit *fit)
             has_partner |= json_str(other, "spec.nodeName") != NULL;
         if (has_partner)
             continue;
-        cleanup_buf struct buf labels = {0};
-        add_labels(&labels, json_get(selector, "matchLabels"));
+        cleanup_free char *labels = labels_text(json_get(selector, "matchLabels"));
         cleanup_json cJSON *expressions =
             describe_expressions(json_get(selector, "matchExpressions"));
-        add_reason(fit,
-                   SAY("misfit/affinity", ARG(labels, labels.data), ARG(expressions, expressions)));
+        add_reason(fit, SAY("misfit/affinity", ARG(labels, labels), ARG(expressions, expressions)));
     }
 }
 

@@ -79,21 +79,22 @@ static bool forbids_eviction(const cJSON *budget, const cJSON *pod)
 bool check_eviction(struct inquiry *inquiry, const cJSON *pod)
 {
     const cJSON *budget, *blocking = NULL;
-    int covering = 0;
+    cleanup_json cJSON *covering = cJSON_CreateArray();
     cJSON_ArrayForEach (
         budget, inquiry_list(inquiry, "poddisruptionbudgets.policy", namespace_of(pod), NULL))
-        if (selects(json_path(budget, "spec.selector"), pod) &&
-            (++covering > 1 || forbids_eviction(budget, pod)))
-            blocking = budget;
+        if (selects(json_path(budget, "spec.selector"), pod)) {
+            json_append_str(covering, name_of(budget));
+            blocking = covering->child->next || forbids_eviction(budget, pod) ? budget : blocking;
+        }
     if (!blocking)
         return false;
     if (!is_wanted_gone(inquiry, pod)) {
         add_note(inquiry, SAY("disruption-budget/no-drain", ARG(budget, name_of(blocking))));
         return false;
     }
-    if (covering > 1)
+    if (covering->child->next)
         confirm_field(report(inquiry, pod, STUCK, "apiserver",
-                             SAY("disruption-budget/several", ARG(namespace, namespace_of(pod)))),
+                             SAY("disruption-budget/several", ARG(budgets, covering))),
                       blocking, "spec.selector");
     else
         explain_budget(

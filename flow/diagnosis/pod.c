@@ -200,4 +200,7 @@ void examine_pod(struct inquiry *inquiry, const cJSON *pod)
     } else if (!check_readiness_gates(inquiry, pod) && !check_eviction(inquiry, pod)) {
         check_resize(inquiry, pod);
     }
+    /* It has not come to need the rest. An init container that is at work may still create that. */
+    if (field_is(inquiry->last_stuck, "state", "stuck") && field_is(pod, "status.phase", "Pending"))
+        check_sources(inquiry, pod, json_get(pod, "spec"), "");
 }

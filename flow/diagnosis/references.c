@@ -114,15 +114,6 @@ cJSON *find_named_cause(struct inquiry *inquiry, const cJSON *object, cJSON *fin
     return cause;
 }
 
-static bool has_string(const cJSON *node, const char *text)
-{
-    const cJSON *child;
-    cJSON_ArrayForEach (child, node)
-        if (has_string(child, text))
-            return true;
-    return cJSON_IsString(node) && same_text(node->valuestring, text);
-}
-
 /* What an operator creates has the custom resource's name, begins with it, or is named in its spec.
  */
 cJSON *find_maker(struct inquiry *inquiry, const cJSON *object, cJSON *finding)

@@ -1,5 +1,6 @@
 /* Admission plugins say why they refuse only in their message, so it is recognized by the phrases
  * that Kubernetes uses. The message is always shown as well. */
+#include "flow/client/patterns.h"
 #include "flow/diagnosis/examine.h"
 
 static const struct refusal {
@@ -47,6 +48,14 @@ void report_refusal(struct inquiry *inquiry, const cJSON *object, const struct p
         cJSON_ArrayForEach (range, inquiry_list(inquiry, "limitranges", namespace_of(object), NULL))
             add_detail(finding, SAY("limit-range/default", ARG(limitRange, name_of(range))));
     explain_blocked_rollout(inquiry, finding, object, message);
+    cleanup_free char *binding = pattern_find(message, "with binding '([^']+)'.*no params found");
+    const cJSON *parameters = json_path(inquiry_get(inquiry, "validatingadmissionpolicybindings",
+                                                    NULL, binding ? binding : "", NULL),
+                                        "spec.paramRef");
+    if (parameters)
+        add_detail(finding, SAY("policy-denied/parameters", ARG(reference, parameters)));
+    if (finding && json_path(object, "spec.template"))
+        check_sources(inquiry, object, json_path(object, "spec.template.spec"), "");
     if (same_text(refusal->cause, "namespace-terminating"))
         examine(inquiry, inquiry_get(inquiry, "namespaces", NULL, namespace_of(object), NULL));
 }

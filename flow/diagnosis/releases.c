@@ -32,6 +32,11 @@ static long number_of(const cJSON *release)
     return strtol(json_str_or(release, "metadata.labels.version", "0"), NULL, 10);
 }
 
+static const cJSON *releases_in(struct inquiry *inquiry, const char *namespace)
+{
+    return inquiry_list(inquiry, "secrets", namespace, "labelSelector=owner%3Dhelm");
+}
+
 /* The latest revision of the object's release, unless that is deployed. NULL stands for any object.
  */
 static const cJSON *unfinished_release(struct inquiry *inquiry, const char *namespace,
@@ -40,8 +45,7 @@ static const cJSON *unfinished_release(struct inquiry *inquiry, const char *name
     if (object && !annotation_of(object, "helm.sh/hook") &&
         !annotation_of(object, "meta.helm.sh/release-name"))
         return NULL;
-    const cJSON *all = inquiry_list(inquiry, "secrets", namespace, "labelSelector=owner%3Dhelm"),
-                *release, *later;
+    const cJSON *all = releases_in(inquiry, namespace), *release, *later;
     cJSON_ArrayForEach (release, all) {
         if (!is_unfinished(release) || (object && !belongs_to(object, release)))
             continue;
@@ -53,6 +57,14 @@ static const cJSON *unfinished_release(struct inquiry *inquiry, const char *name
             return release;
     }
     return NULL;
+}
+
+bool is_leftover_hook(struct inquiry *inquiry, const cJSON *job)
+{
+    const char *hook = annotation_of(job, "helm.sh/hook");
+    return hook && !text_after(hook, "test") &&
+           cJSON_GetArraySize(releases_in(inquiry, namespace_of(job))) &&
+           !unfinished_release(inquiry, namespace_of(job), job);
 }
 
 void follow_release(struct inquiry *inquiry, const cJSON *object)
@@ -99,7 +111,8 @@ void examine_release(struct inquiry *inquiry, const cJSON *release)
 /* A pod that Helm has given up waiting for is no longer in progress. */
 cJSON *compare_with_release(struct inquiry *inquiry, const cJSON *pod, cJSON *finding)
 {
-    if (json_get(finding, "intended") || is_being_deleted(pod))
+    if (json_get(finding, "intended") || is_being_deleted(pod) ||
+        field_is(finding, "cause", "job-failed"))
         return NULL;
     const cJSON *top = top_owner(inquiry, pod),
                 *release = unfinished_release(inquiry, namespace_of(pod), top);
@@ -107,9 +120,10 @@ cJSON *compare_with_release(struct inquiry *inquiry, const cJSON *pod, cJSON *fi
     if (!release || (has_failed && inquiry_age(inquiry, pod, "metadata.creationTimestamp") <
                                        inquiry_age_of_spec(inquiry, release)))
         return NULL;
-    add_detail(finding,
-               SAY("release/pod", ARG(release, json_str(release, "metadata.labels.name")),
-                   ARG(hasFailed, has_failed), ARG(hook, annotation_of(top, "helm.sh/hook"))));
+    const char *hook = annotation_of(top, "helm.sh/hook");
+    add_detail(finding, SAY("release/pod", ARG(release, json_str(release, "metadata.labels.name")),
+                            ARG(hasFailed, has_failed), ARG(hook, hook),
+                            ARG(isEarly, hook && text_after(hook, "pre-"))));
     if (has_failed && field_is(finding, "state", "working")) {
         json_set_str(finding, "state", "stuck");
         assume(finding, "helm-has-waited-long-enough");

@@ -27,11 +27,11 @@ static void check_rule(struct inquiry *inquiry, const cJSON *route, const char *
                                         *host ? host + (*host == '*') : "any.invalid",
                                         (int)strcspn(path, "([*$?\\"), path);
     /* Only a request that anybody could send through this route. */
-    cleanup_buf struct buf annotations = {0};
-    add_labels(&annotations, json_path(route, "metadata.annotations"));
-    inquiry->reader.may_fetch = inquiry->may_fetch &&
-                                !pattern_occurs(buf_str(&annotations), "/auth-|source-range") &&
-                                inquiry->routes_fetched++ < FETCHES_MAX;
+    const cJSON *guard = first_at(route, "metadata.annotations");
+    while (guard && !pattern_occurs(guard->string, "/auth-|source-range"))
+        guard = guard->next;
+    inquiry->reader.may_fetch =
+        inquiry->may_fetch && !guard && inquiry->routes_fetched++ < FETCHES_MAX;
     if (inquiry->may_fetch && !inquiry->reader.may_fetch)
         add_doubt(inquiry, SAY("request/not-sent", ARG(url, url),
                                ARG(isRestricted, inquiry->routes_fetched <= FETCHES_MAX)));

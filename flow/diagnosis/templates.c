@@ -55,8 +55,7 @@ void fix_pod(const struct container *container, cJSON *finding, const char *fiel
     fix_part(container, finding, json_get(container->pod, "spec"), field, value);
 }
 
-void fix_by_empty_dir(const struct container *container, cJSON *finding, const char *directory,
-                      const char *medium)
+void fix_by_empty_dir(const struct container *container, cJSON *finding, const char *directory)
 {
     const cJSON *volumes = json_path(container->pod, "spec.volumes");
     char name[32] = "scratch";
@@ -64,7 +63,7 @@ void fix_by_empty_dir(const struct container *container, cJSON *finding, const c
         snprintf(name, sizeof name, "scratch-%d", i);
     cJSON *volume = cJSON_CreateObject(), *mount = cJSON_CreateObject();
     json_set_str(volume, "name", name);
-    json_set_str(json_ensure_object(volume, "emptyDir"), "medium", medium);
+    json_ensure_object(volume, "emptyDir");
     json_set_str(mount, "name", name);
     json_set_str(mount, "mountPath", directory);
     fix_pod(container, finding, "volumes[]", volume);

@@ -1,7 +1,6 @@
 /* Causes come before their consequences, and a log line is shown only once. Health is verified only
  * if nothing was left in doubt, and a probe or real requests show that each pod works. Whatever is
  * missing for that is listed as not checked. */
-#include "flow/diagnosis/examine.h"
 #include "flow/path/trace.h"
 #include "flow/diagnosis/examine.h"
 

@@ -32,12 +32,11 @@ static const struct edge {
     {"Secret", PART, .follow = follow_release_parts},
     {CUSTOM, PART, .follow = follow_dependents},
 
-    {"Pod,Job," POD_SETS, CAUSE, .find_cause = check_later_needs},
     {CUSTOM, CAUSE, .find_cause = find_named_cause},
     {NULL, CAUSE, .find_cause = find_maker},
     {NULL, CAUSE, .find_cause = find_webhook_cause},
     {NULL, CAUSE, .find_cause = find_controller_cause},
-    {"Pod", CAUSE, .find_cause = compare_with_release},
+    {"Pod,Job", CAUSE, .find_cause = compare_with_release},
 
     {"Service", RELATED, .follow = follow_serving_workloads},
     {NULL, RELATED, .follow = follow_custom_owner},

@@ -25,8 +25,6 @@ const struct message messages_for_causes[] = {
      "{scratch?Mount an emptyDir volume at {scratch}.|Mount a volume at that directory: a claim for data, or an emptyDir for files that may be lost with the pod. It hides what the image has there.}"},
     {"out-of-memory/default-limit",
      "The namespace's LimitRange has given the pod default resources.", NULL},
-    {"volume-full/shared-memory", "A pod's /dev/shm has only 64 MiB.",
-     "Mount an emptyDir with medium: Memory at /dev/shm."},
     {"sub-path/choose", NULL,
      "Set the mount's subPath to the name of a file in the volume{files?: {files}}."},
     {"sub-path",

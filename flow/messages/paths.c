@@ -121,7 +121,6 @@ const struct message messages_for_paths[] = {
     {"selector/path",
      "The selector of Service {service} ({selector}) matches no pod in the namespace \"{namespace}\".",
      "Change the selector or the pods' labels: a pod needs every label of the selector."},
-    {"selector/labels", "Pod {pod} has the labels: {labels?{labels}|none}", NULL},
     {"not-ready/deleted", "being deleted", NULL},
     {"not-ready/unscheduled", "not scheduled to a node", NULL},
     {"not-ready/initializing", "its init containers have not finished", NULL},

@@ -9,7 +9,7 @@ const struct message messages_for_summaries[] = {
      NULL},
     {"summary/replicas", "{ready} of {wanted} pods ready", NULL},
     {"summary/ready-but-stuck",
-     "{isRolling?the new version is not rolling out; old pods still run|it does not work as intended, although its pods are reported as ready}",
+     "{isRolling?the new version is not rolling out; old pods still run|its pods are reported as ready}",
      NULL},
     {"summary/deleted", "being deleted", NULL},
     {"summary/job", "{succeeded} of {completions} completions", NULL},
@@ -79,5 +79,8 @@ const struct message messages_for_summaries[] = {
      "whether requests through the ingress controller succeed (none has lately; name a URL to send one)",
      NULL},
     {"object", "{kind} {name}", NULL},
+    {"change/admission",
+     "Its {container?container {container}, or that one's image,|nodeSelector} is not from its workload's template: a mutating webhook or policy may have set it.",
+     NULL},
     {0},
 };

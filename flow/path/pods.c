@@ -28,7 +28,7 @@ cJSON *pods_selected(const cJSON *service, const cJSON *pods)
     return selected;
 }
 
-static char *labels_text(const cJSON *labels)
+char *labels_text(const cJSON *labels)
 {
     struct buf text = {0};
     const cJSON *label;
@@ -38,6 +38,30 @@ static char *labels_text(const cJSON *labels)
     }
 
     return buf_take(&text);
+}
+
+static int shared_keys(const cJSON *pod, const cJSON *selector)
+{
+    int score = 0;
+    const cJSON *wanted;
+    cJSON_ArrayForEach (wanted, selector) {
+        const cJSON *has = json_get(json_path(pod, "metadata.labels"), wanted->string);
+        const char *a = cJSON_GetStringValue(has), *b = cJSON_GetStringValue(wanted);
+        score += a ? 1 : 0;
+        for (; a && b && *a && *a == *b; a++, b++)
+            score++;
+    }
+    return score;
+}
+
+const cJSON *pods_closest(const cJSON *pods, const cJSON *selector)
+{
+    const cJSON *pod, *closest = NULL;
+    cJSON_ArrayForEach (pod, pods)
+        if (!pod_has_ended(pod) &&
+            (!closest || shared_keys(pod, selector) > shared_keys(closest, selector)))
+            closest = pod;
+    return closest;
 }
 
 /* A Deployment whose pods the Service would select, if it had any. */
@@ -57,7 +81,7 @@ static const cJSON *find_deployment(struct trace *t, const cJSON *service)
 
 void pods_explain_selector(struct trace *t, const cJSON *service, const cJSON *pods)
 {
-    const cJSON *deployment = find_deployment(t, service), *pod;
+    const cJSON *deployment = find_deployment(t, service);
     cJSON *hop = hop_add(t, "Pods", "Deployment", deployment);
     cleanup_free char *selector = labels_text(json_path(service, "spec.selector"));
     if (deployment) {
@@ -74,12 +98,10 @@ void pods_explain_selector(struct trace *t, const cJSON *service, const cJSON *p
                        ARG(namespace, namespace_of(service))));
     confirm_field(hop, service, "spec.selector");
     fix_name(hop, service, "spec.selector");
-    cleanup_strmap struct strmap seen = {0};
-    cJSON_ArrayForEach (pod, pods) {
-        cleanup_free char *labels = labels_text(json_path(pod, "metadata.labels"));
-        if (!pod_has_ended(pod) && strmap_add(&seen, labels))
-            hop_detail(hop, SAY("selector/labels", ARG(pod, name_of(pod)), ARG(labels, labels)));
-    }
+    const cJSON *closest = pods_closest(pods, json_path(service, "spec.selector"));
+    cleanup_free char *labels = labels_text(json_path(closest, "metadata.labels"));
+    if (*labels)
+        hop_detail(hop, SAY("selector/closest", ARG(pod, name_of(closest)), ARG(labels, labels)));
 }
 
 /* Returns a new phrase, or NULL for a ready pod. */

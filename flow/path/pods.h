@@ -13,3 +13,7 @@ void pods_explain_no_endpoints(struct trace *t, const cJSON *service, const cJSO
 /* Adds the hops from the endpoints on. `endpoints` maps IP addresses to ports and is not empty.
  * `pods` are those that may be behind them, and `service` may be NULL. */
 void pods_follow(struct trace *t, const cJSON *service, const cJSON *endpoints, const cJSON *pods);
+/* The pod whose labels come nearest to a Service's selector, or NULL. */
+const cJSON *pods_closest(const cJSON *pods, const cJSON *selector);
+/* As "a=b, c=d", without the hashes that controllers add. The caller frees it. */
+char *labels_text(const cJSON *labels);

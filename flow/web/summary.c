@@ -7,6 +7,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "flow/client/mask.h"
 
 /* The reason for which a container is not running, or NULL. */
 static const char *container_trouble(const cJSON *pod)
@@ -116,7 +117,10 @@ static void add_url(cJSON *summary, const char *host, const char *port, const cJ
 {
     cleanup_free char *url =
         mem_printf("http://%s%s%s", host, port, json_str_or(path, "path", "/"));
-    json_append_str(json_ensure_array(summary, "urls"), url);
+    /* The path of a webhook may be its token. */
+    cleanup_free char *masked = mask_message(&(struct mask){0}, url);
+    if (same_text(masked, url))
+        json_append_str(json_ensure_array(summary, "urls"), url);
 }
 
 /* The page traces the first URL. On the user's computer, the sandbox and the Compose files publish

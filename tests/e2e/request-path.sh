@@ -111,7 +111,7 @@ check_output "the cause comes first, with what to do" '^Possible fix: Change the
 port=$(. deploy/lib.sh && ingress_port)
 doubt() { flow -o json "$1" | jq -r .doubt; }
 check_output "a name under .localhost is this computer" "^Port $port of this computer is open" doubt "http://path.localhost:$port/"
-check_output "the pods' labels are shown beside the selector" 'has the labels: app=a$' flow http://broken.path.test/typo
+check_output "the pods' labels are shown beside the selector" 'with the labels app=a\.$' flow http://broken.path.test/typo
 
 agrees "a Service's full name" 'ok a' a from_client "http://a.$NS.svc.cluster.local/"
 agrees "its short name" 'ok b' b from_client http://b/

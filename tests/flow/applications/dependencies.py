@@ -9,7 +9,7 @@ case("ipv6-address", "an IPv6 address in the log is read whole", r"It connects t
      workload("echo 'dial tcp [::1]:5432: connect: connection refused'; exit 1"))
 case("each-other", "they wait for each other", "wait for each other", workload(init=waits_for("api")), service(), workload(name="api", init=waits_for("web")), service("api"))
 case("old-address", "the cluster IP is of an earlier Service", "no pod or Service has", workload(polls("http://10.96.0.77/")))
-case("db-localhost", "the database is not on localhost", "localhost is the pod itself.*db:5432", workload(name="db"), service("db", "port: 5432, targetPort: 8080"),
+case("db-localhost", "the database is not on localhost", "localhost is the pod itself.*name of its Service", workload(name="db"), service("db", "port: 5432, targetPort: 8080"),
      workload("js:net.connect(5432, process.env.DB_HOST)", env(DB_HOST="localhost")))
 case("other-namespace", "the Service is in another namespace", r"kube-dns\.kube-system", workload("wget -qO- http://kube-dns:9153/metrics", "", QUICK_DNS))
 case("pods-port", "the client uses the pod's port", "Service api has no port 8080", *backend(), workload(polls("$API"), env(API="http://api:8080")))

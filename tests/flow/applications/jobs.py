@@ -5,7 +5,7 @@ case("job-sidecar", "the second container never ends", "container helper keeps r
 case("init-file", "it waits for a later container", "waits for its init container.*until . -f /d/go", workload("touch /d/go", init=[container("until [ -f /d/go ]; do sleep 5; done", name="wait")]),
      hint=True)
 case("endless-hook", "postStart never returns", "postStart", workload(SERVE, "lifecycle: {postStart: {exec: {command: [tail, -f, /dev/null]}}}"))
-case("endless-job", "the Job is a server", "never to end", job(SERVE), ask="job/task")
+case("endless-job", "the Job is a server", "is running.*exec httpd -f", job(SERVE), ask="job/task", hint=True)
 case("server-as-init", "an init container is a server", "restartPolicy: Always", workload(IDLE, init=[container(name="proxy")]))
 case("job-deadline", "the deadline is shorter than the work", "activeDeadlineSeconds", job("sleep 100", spec="activeDeadlineSeconds: 10"), ask="job/task")
 case("cron-hung-run", "a run that hangs holds back all later ones", "Forbid|concurrencyPolicy|JobAlreadyActive",

@@ -31,7 +31,7 @@ case("released-volume", "the volume still names a deleted claim", "Released.*cla
            hostPath: {path: /tmp}, claimRef: {namespace: NAMESPACE, name: data, uid: deleted}}"""))
 case("read-only-tmp", "/tmp is part of the read-only root", "emptyDir volume at /tmp", workload("touch /tmp/x && " + IDLE, "securityContext: {readOnlyRootFilesystem: true}"))
 case("read-only-mount", "the mount is readOnly", "mounted read-only at /d", workload("touch /d/x && " + IDLE, mount("/d", "readOnly: true"), SCRATCH))
-case("small-shm", "/dev/shm is too small", "64 MiB", workload("dd if=/dev/zero of=/dev/shm/x bs=1M count=70 && " + IDLE))
+case("small-shm", "/dev/shm is too small", "/dev/shm/x.: No space left", workload("dd if=/dev/zero of=/dev/shm/x bs=1M count=70 && " + IDLE))
 case("sts-storage-quota", "the quota has no room for the second replica's claim", "requests\\.storage|exceeded quota|ResourceQuota",
      thing("v1", "ResourceQuota", "disks", "spec: {hard: {requests.storage: 3Gi}}"),
      workload(SERVE, mount("/data"), kind="StatefulSet",

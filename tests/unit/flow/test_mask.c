@@ -66,6 +66,7 @@ static const char *const places[][2] = {
     {"/flow/v1/tree", CHANGE("apps", "spec.template.spec.containers[app].args")},
     {"/flow/v1/tree", CHANGE("", "data.app.name")},
     {"/flow/v1/tree", CHANGE("", "metadata.annotations.example.com/key")},
+    {"/flow/v1/tree", CHANGE("", "metadata.labels.example.com/api-key")},
     {"/flow/v1/tree", CHANGE("db.example.com", "spec.key")},
 };
 
@@ -116,6 +117,9 @@ static const char *const derived[][4] = {
     {PODS, CONTAINER("'args':['until nc -w 2 ledger 80; do sleep 1; done']"), "",
      "until nc -w 2 ledger 80; do"},
     {PODS, CONTAINER("'readinessProbe':{'httpGet':{'path':'/helthz'}}"), "", "/helthz"},
+    {"/api/v1/configmaps", "{'data':{'.pgpass':'db:5433:a:b','url':'db:5433'}}", "", "db:5433"},
+    {"/apis/networking.k8s.io/v1/ingresses", "{'paths':[{'path':'/v2/Hooks/M3C9MtdC02Pb09'}]}", "",
+     "/v2/Hooks/masked\""},
     {CUSTOM, "{'spec':{'issuerRef':{'name':'company'},'running':false}}", "",
      "\"company\"},\"running\":false"},
     {CUSTOM, "{'status':{'conditions':[{'reason':'NoIssuer','message':'there is no Issuer'}]}}", "",
