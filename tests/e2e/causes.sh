@@ -6,7 +6,8 @@ export PATH=$PWD/build/tools:$PATH
 # shellcheck disable=SC2086 # a list
 add_checks_of /usr/bin/python3 -B tests/flow/live.py ${CASES:-ingress-policy wide-selector crlf memory-unit pull-policy probe-port egress-dns \
     rbac rbac-hidden stale-config rollout-affinity unpublished silent-name silent-port silent-502 changed-value no-target-port \
-    service-name released-volume read-only-tmp slow undeclared no-token-needed api-prefix}
+    service-name released-volume read-only-tmp slow undeclared no-token-needed api-prefix \
+    operator-lease webhook-own-pods hook-fails two-node-name-key machine-stopped}
 
 test_namespace causes
 flow() { build/bin/flow -n "$NS" "$@"; }
@@ -28,9 +29,20 @@ check_fails "-A needs the right to list namespaces" 'cannot list resource "names
 check_fails "a namespace that does not exist is not healthy" 'does not exist' flow -n nosuch
 check_fails "a wrong timeout is refused" 'must be a duration' flow --wait --timeout=soon
 
+echo "== commands"
+held() { kn create -f - <<<'{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "held", "finalizers": ["causes.test/keep"]}}'; }
+held >/dev/null && kn delete configmap/held --wait=false >/dev/null
+command=$(flow configmap/held -o json | jq -r '.diagnosis.findings[0].fix.command')
+check_output "a printed command works" 'configmap/held patched' sh -c "$command"
+check "the object is created again" eventually 20 held
+check_fails "the same command fails on the new object" 'rejected|invalid|test' sh -c "$command"
+check_equal "which keeps its finalizer" causes.test/keep "$(kn get configmap/held -o 'jsonpath={.metadata.finalizers[0]}')"
+kn patch configmap/held --type=merge -p '{"metadata": {"finalizers": null}}' >/dev/null
+
 echo "== requests to the application"
 kn create secret generic login --from-literal=USER=never-saved --dry-run=client -o yaml | kn apply -f - >/dev/null
-kn run shop --image="$BUSYBOX" --port=8080 --expose --env=DB_PASSWORD=never-saved --env=URL=db://me:never-saved@db.test --override-type=strategic \
+kn run shop --image="$BUSYBOX" --port=8080 --expose --env=DB_PASSWORD=never-saved --env=URL=db://me:never-saved@db.test \
+    --env=OTHER=never-saved --annotations=note=never-saved --override-type=strategic \
     --overrides='{"spec": {"terminationGracePeriodSeconds": 0, "containers": [{"name": "shop", "envFrom": [{"secretRef": {"name": "login"}}]}]}}' \
     --command -- httpd -f -vv -p 8080 -h /tmp >/dev/null
 kn create ingress shop --class=nginx --rule='causes.test/send*=shop:8080' >/dev/null

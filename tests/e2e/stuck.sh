@@ -78,7 +78,7 @@ says pvc/static 'no PersistentVolume matches it'
 says deployment/claimless 'PersistentVolumeClaim nosuch, which does not exist'
 says deployment/unconfigured 'ConfigMap nosuch, which does not exist'
 says deployment/secretless 'Secret password, which does not exist'
-says deployment/keyless 'key that is missing.*color'
+says deployment/keyless 'needs the key color, which is missing'
 says deployment/accountless 'ServiceAccount does not exist.*robot'
 says deployment/rootless 'runAsNonRoot.*runAsUser'
 
@@ -87,8 +87,8 @@ says deployment/many 'ResourceQuota is used up.*few' -n stuck-quota
 says deployment/large 'LimitRange.*64Mi' --namespace=stuck-limits
 says daemonset/privileged 'Pod Security.*allowPrivilegeEscalation' -nstuck-security
 says deployment/denied 'webhook denies it.*a team label is required'
-says statefulset/unanswered 'webhook does not answer.*stuck-unanswered'
-check "and why the webhook does not" grep 'Deployment absent-judge runs none' "$work/output"
+says statefulset/unanswered 'Deployment absent-judge runs none.*affects: StatefulSet unanswered'
+check "and the refusal that follows from it" grep 'call to an admission webhook fails' "$work/output"
 
 echo "== containers"
 says deployment/unready 'fails its readiness probe.*/healthz on port 8081'

@@ -44,7 +44,7 @@ def is_right(case, question, answer):
     hints = [part for part in parts if part.startswith("Hint")] + [part for part in parts if part.startswith("In progress")]
     top = "".join(parts[:1] if "://" in question else []) + "".join([part for part in alarms + hints if part.startswith(("STUCK", "Hint", "In progress"))][:1])
     top = re.sub(r"(?m)^    \|.*", "", top.replace(case.namespace, "NAMESPACE"))
-    return bool(alarms) != case.hint and bool(re.search(case.expected, top, re.S))
+    return bool(alarms) != case.hint and bool(re.search(case.expected, top, re.S)) and bool(re.search(case.also, "".join(alarms[1:]), re.S))
 
 
 class Results:

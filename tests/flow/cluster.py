@@ -1,9 +1,13 @@
 """Runs a case in the sandbox, in a namespace of its own."""
+import base64
 import json
 import os
+import re
 import shlex
 import subprocess
+import tempfile
 import time
+from pathlib import Path
 
 from manifests import thing
 
@@ -44,11 +48,44 @@ def require(condition, problem):
         raise Failure(problem)
 
 
-def objects_of(case):
-    objects = json.loads(json.dumps(case.objects).replace("NAMESPACE", case.namespace))
+def key_pairs(case):
+    """Returns two certificates for the Service guard, and their keys, by their placeholders."""
+    if not hasattr(case, "keys"):
+        case.keys = {}
+        for name in "AB":
+            key, certificate = run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-keyout", "-", "-subj", f"/CN={name}",
+                                   "-addext", f"subjectAltName=DNS:guard.{case.namespace}.svc").split("-----BEGIN CERT")
+            case.keys |= {f"KEY_{name}": key, f"CERTIFICATE_{name}": "-----BEGIN CERT" + certificate}
+    return case.keys
+
+
+def filled_in(case, objects):
+    text = json.dumps(objects).replace("NAMESPACE", case.namespace)
+    for placeholder, value in key_pairs(case).items() if "CERTIFICATE_" in text else ():
+        text = text.replace(placeholder, base64.b64encode(value.encode()).decode())
+    objects = json.loads(text)
     for item in objects:
         item["metadata"].setdefault("namespace", case.namespace)
     return objects
+
+
+def objects_of(case):
+    return filled_in(case, [*case.objects, *(step for step in case.then if isinstance(step, dict) and "kind" in step)])
+
+
+def create(objects):
+    run("kubectl", "create", "--validate=strict", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+
+
+def run_helm(case, step):
+    """Helm is meant to fail in most cases, so only a release that it has not recorded is an error."""
+    helm = run("tests/tools/helm").strip()
+    with tempfile.TemporaryDirectory() as chart:
+        Path(chart, "templates").mkdir()
+        Path(chart, "Chart.yaml").write_text("{apiVersion: v2, name: shop, version: 1.0.0}")
+        Path(chart, "templates/all.yaml").write_text("\n---\n".join(map(json.dumps, filled_in(case, step["objects"]))))
+        subprocess.run([helm, "-n", case.namespace, *step["helm"].split(), "shop", chart], capture_output=True)
+    run(helm, "-n", case.namespace, "status", "shop")
 
 
 def visit(case, path):
@@ -72,9 +109,13 @@ def require_started(case):
 
 def start(case):
     namespace = thing("v1", "Namespace", f"{case.namespace}, labels: {{test: causes}}")
-    run("kubectl", "create", "--validate=strict", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": [namespace, *objects_of(case)]}))
+    create([namespace, *filled_in(case, case.objects)])
     for line in case.then:
-        verb, *rest = shlex.split(line.replace("NAMESPACE", case.namespace))
+        if isinstance(line, dict):
+            # kubectl may not know a new kind at once.
+            eventually(lambda: run_helm(case, line) if "helm" in line else create(filled_in(case, [line])))
+            continue
+        verb, *rest = shlex.split(re.sub(r"\bNAMESPACE\b", case.namespace, line))
         if verb == "sleep":
             time.sleep(int(rest[0]))
         elif verb == "visit":
@@ -87,5 +128,10 @@ def start(case):
 
 
 def stop(case):
-    volumes = [f"pv/{item['metadata']['name']}" for item in objects_of(case) if item["kind"] == "PersistentVolume"]
-    run("kubectl", "delete", f"namespace/{case.namespace}", *volumes, "--wait=false", "--ignore-not-found")
+    for item in reversed(objects_of(case)):
+        name = f"{item['kind']}.{item['apiVersion'].rpartition('/')[0]}/{item['metadata']['name']}".replace("./", "/")
+        if item["kind"] in ("MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "CustomResourceDefinition", "PersistentVolume"):
+            kubectl(case, "delete", name, "--wait=false", "--ignore-not-found")
+        elif "finalizers" in item["metadata"]:
+            eventually(lambda: not kubectl(case, "get", name, "--ignore-not-found") or kubectl(case, "patch", name, "--type=merge", "-p", '{"metadata":{"finalizers":null}}'))
+    run("kubectl", "delete", f"namespace/{case.namespace}", "--wait=false", "--ignore-not-found")

@@ -45,7 +45,7 @@ def check(case):
         cluster.start(case)
         results.append((True, what, diagnose(case)))
         what = f"{case.subject}/{case.name}: the advice repairs it"
-        if case.expected is not HEALTHY and advice.follow(case):
+        if case.expected is not HEALTHY and not case.also and advice.follow(case):
             advice.check_repair(case)
             results.append((True, what))
     except cluster.Failure as failure:

@@ -16,12 +16,13 @@ HEALTHY = None
 CASES = []
 
 
-def case(name, truth, expected, *objects, ask="deployment/web", then=(), hint=False):
+def case(name, truth, expected, *objects, ask="deployment/web", then=(), hint=False, also=""):
     """expected: a pattern for the first finding without its log lines, or HEALTHY. ask: questions, joined by commas.
 
-    then: kubectl commands, "visit PATH" or "sleep SECONDS". hint: a hint, or "In progress", is expected instead of an alarm.
+    then: kubectl commands, "visit PATH", "sleep SECONDS", objects to create, or Helm commands. also: a pattern for a further alarm.
+    hint: a hint, or "In progress", is expected instead of an alarm.
     """
-    CASES.append(SimpleNamespace(name=name, truth=truth, expected=expected, objects=objects, questions=ask.split(","), then=then, hint=hint))
+    CASES.append(SimpleNamespace(name=name, truth=truth, expected=expected, objects=objects, questions=ask.split(","), then=then, hint=hint, also=also))
 
 
 def fields(text):

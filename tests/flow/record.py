@@ -22,12 +22,15 @@ def trim(case, answer):
     if not isinstance(body, dict):
         return answer
     if answer["request"] in ("/api", "/apis"):
+        body["items"] = [group for group in body["items"] if not is_foreign(case, group)]
         for version in (version for group in body["items"] for version in group["versions"]):
-            version["resources"] = [only(entry, "resource", "responseKind", "scope", "shortNames", "verbs") for entry in version.get("resources", [])]
+            version["resources"] = [only(entry, "resource", "responseKind", "scope", "shortNames", "subresources", "verbs") for entry in version.get("resources", [])]
     elif "steps" in body:  # the timeline is not compared
         body["steps"] = [step for step in body["steps"] if {"error", "rejections"} & set(step) or step.get("client") == "kubectl"]
     elif body.get("items"):
         body["items"] = [item for item in body["items"] if not is_foreign(case, item)]
+    if answer["request"].endswith(("/clusterroles", "/clusterrolebindings")):  # cases have only Roles
+        body["items"] = []
     for item in body.get("items") or [body]:
         if isinstance(item.get("status"), dict):
             item["status"].pop("nodeInfo", None)
@@ -45,7 +48,8 @@ def record(case, *flags):
             ask(case, question, f"--save={directory}/saved", *flags)
             with open(f"{directory}/saved") as file:
                 document = json.load(file)
-            answers |= {answer["request"]: trim(case, answer) for answer in document["answers"]}
+            answers |= {answer["request"]: trim(case, answer) for answer in document["answers"]
+                        if not is_foreign(case, {"metadata": {"name": answer["request"].removeprefix("/apis/")}})}
     text = json.dumps(document | {"answers": list(answers.values())}, separators=(",", ":")).replace(os.getcwd(), "").replace(os.uname().release, "6")
     case.recording.parent.mkdir(parents=True, exist_ok=True)
     case.recording.write_bytes(gzip.compress(text.encode(), mtime=0))

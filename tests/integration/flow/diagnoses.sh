@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# `kubectl flow --load` gives the expected findings for every recording in tests/flow/, and refuses other files. No cluster is needed.
+# `kubectl flow --load` gives the expected findings for every recording in tests/flow/, and refuses other files. No sandbox is needed.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 export KUBECONFIG=/nonexistent
@@ -16,6 +16,10 @@ check_output "what it lacks is named" '^warning: the file lacks' load "$work/sav
 check_fails "and is not called missing" 'the file does not have' load "$work/saved" job/other
 { printf '\xef\xbb\xbf' && jq . "$work/saved" | sed 's/$/\r/'; } >"$work/edited"
 check_equal "an editor's line endings and byte order mark change nothing" "$(load "$work/saved")" "$(load "$work/edited")"
+jq '(.. | select(.containers?).containers[0].env) = [{name: "SETTING", value: "Zx81hunter2Qq"}]' "$work/saved" >"$work/private"
+check "a file of an earlier release can be saved again" load "$work/private" --save "$work/masked"
+check_output "it had a variable's value" Zx81hunter2Qq cat "$work/private"
+check_lacks "which is now masked" Zx81hunter2Qq cat "$work/masked"
 head -c 5000 "$work/saved" >"$work/cut"
 check_fails "a file that is cut short is refused" 'not a complete file' load "$work/cut"
 echo '{"kind": "Pod"}' >"$work/other"
@@ -28,4 +32,23 @@ ln -s saved "$work/link"
 check_fails "--save replaces only a regular file" 'not a regular file' load "$work/saved" --save "$work/link"
 check_fails "without a cluster it saves nothing" 'the API server at' build/bin/flow --kubeconfig /dev/null --server http://127.0.0.1:1 --save "$work/saved"
 check "and leaves the old file" cmp "$work/saved" <(zcat tests/flow/version-1.json.gz)
+. tests/tools/kubectl.sh
+cat >"$work/edge.yaml" <<'END'
+---
+{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: nginx}, spec: {controller: k8s.io/ingress-nginx}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: edge, labels: &labels {app.kubernetes.io/name: ingress-nginx}}
+spec: {selector: {matchLabels: *labels}, template: {metadata: {labels: *labels}, spec: {containers: [{name: app, image: app}]}}}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: web}
+spec: {ingressClassName: nginx, defaultBackend: {resource: {kind: Bucket, name: pages}}}
+END
+# shellcheck disable=SC2016 # its own shell expands these
+check_output "a user's own ingress-nginx is found by its labels" 'Its controller seems to be Deployment default/edge' \
+    build/bin/skiff test --nodes 1 -- sh -c '"$0" create -f "$1" && "$0" rollout status deployment/edge && sleep 11 && build/bin/flow ingress/web' \
+    "$KUBECTL" "$work/edge.yaml"
 finish
