@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 #include "common/base/text.h"
 #include "flow/client/mask_internal.h"
 #include "flow/client/objects.h"
@@ -12,7 +13,7 @@
 #include "flow/client/redact.h"
 
 /* Fields of built-in kinds and of the collector's steps whose values are names, quantities, times
- * or constants of the API. Sorted, for bsearch(). */
+ * or constants of the API. Sorted, for array_search(). */
 // clang-format off
 static const char *const name_fields[] = {
     "accessModes", "add", "address", "addressType", "addresses", "apiGroup", "apiGroups",
@@ -90,8 +91,8 @@ static enum rule rule_in_built_in(const char *parent, const char *key, const cha
     PATTERN(time, "(?-i)(Time|Timestamp|At)\\z");
     if (same_text(key, "path") && one_of(parent, "httpGet,paths"))
         return same_text(parent, "paths") ? ROUTE_PATH : FREE_TEXT;
-    if (bsearch((const void *)&key, (const void *)name_fields, ARRAY_LEN(name_fields),
-                sizeof *name_fields, text_compare))
+    if (array_search((const void *)&key, (const void *)name_fields, ARRAY_LEN(name_fields),
+                     sizeof *name_fields, text_compare))
         return NAME;
     if (one_of(key, "command,args,url"))
         return FREE_TEXT;

@@ -47,7 +47,8 @@ bool looks_like_words(const char *text)
     PATTERN(
         word,
         "(?-i)\\A([A-Z]{0,16}|([A-Z]?[a-z]{1,16})?([A-Z]{1,5}[a-z]{2,14}+|Id|Of|In|To|Is|On|By|At){0,8}"
-        "([A-Z]{1,3})?)\\d{0,2}\\z|\\A\\d{1,5}\\z");
+        "([A-Z]{1,4}s?)?)\\d{0,2}\\z|\\A\\d{1,5}\\z"
+        "|\\A(?!.*[^aeiouy]{5})[a-z]{17,40}\\z"); /* persistentvolumeclaims */
     bool all = true;
     EACH_WORD(one, text)
     all = all && (is_in_vocabulary(one) || pattern_test(&word, one));

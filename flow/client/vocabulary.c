@@ -3,9 +3,10 @@
 #include <stdlib.h>
 #include <strings.h>
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 #include "flow/client/mask_internal.h"
 
-/* Sorted, for bsearch(). */
+/* Sorted, for array_search(). */
 // clang-format off
 static const char *const words[] = {
     "accept", "access", "account", "active", "add", "addr", "address", "admin", "after", "agent",
@@ -77,5 +78,6 @@ static int compare(const void *word, const void *entry)
 
 bool is_in_vocabulary(const char *word)
 {
-    return bsearch(word, (const void *)words, ARRAY_LEN(words), sizeof *words, compare) != NULL;
+    return array_search(word, (const void *)words, ARRAY_LEN(words), sizeof *words, compare) !=
+           NULL;
 }

@@ -1,4 +1,6 @@
-/* The three questions: one object, everything, and a URL. Each starts the same walk elsewhere. */
+/* The three questions: one object, everything, and a URL. Each starts the same walk at another
+ * place, so that the findings do not depend on what was asked. The result is masked here, before
+ * anything puts it into words. */
 #include "flow/diagnosis/diagnosis.h"
 #include "flow/diagnosis/examine.h"
 #include "flow/path/path.h"

@@ -1,4 +1,6 @@
-/* Nodes, and the PodDisruptionBudgets that keep them from being drained. */
+/* Nodes, and the PodDisruptionBudgets that keep them from being drained. A budget that allows
+ * nothing is a fault only if it cannot count its pods, one of them is not ready, or somebody wants
+ * to evict one. */
 #include "flow/diagnosis/examine.h"
 
 enum { RECENT_EVICTION_SECONDS = 120, HISTORIES_MAX = 8 };

@@ -1,7 +1,8 @@
 /* References are recognized by Kubernetes' API conventions, which custom resources follow too:
  * fooName is the name of a Foo, and fooRef or fooKeyRef has a name and perhaps a kind. */
 #include "flow/diagnosis/references.h"
-#include "flow/diagnosis/container.h"
+#include "flow/client/patterns.h"
+#include "flow/diagnosis/examine.h"
 
 enum { REFERENCES_MAX = 200 };
 

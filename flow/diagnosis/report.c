@@ -1,4 +1,6 @@
-/* Collects an inquiry's findings, hints and notes. */
+/* Collects an inquiry's findings, hints and notes. Equal findings about the pods of one owner are
+ * folded into one. Each new finding is also noted in the visit at hand, so that the walk can look
+ * for its cause. */
 #include "flow/diagnosis/inquiry.h"
 
 enum { FINDINGS_MAX = 500, NOTES_MAX = 10 };

@@ -1,5 +1,6 @@
 /* The walk from the object that was asked about to all that it depends on. Each object gets the
- * check of its kind, once, and the table of edges says where to go from there. */
+ * check of its kind, once, and the table of edges says where to go from there. A check follows a
+ * reference itself only if it needs the result, as an Ingress' check does for its Services. */
 #include "flow/diagnosis/examine.h"
 
 /* A pseudo-kind in the tables, for custom resources. */

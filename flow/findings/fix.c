@@ -1,3 +1,6 @@
+/* A fix is a JSON patch for one object, and the kubectl command that applies it. The user may run
+ * that command much later, or against another cluster, so it begins with tests that fail unless
+ * the object is still the one that was examined. */
 #include "flow/findings/fix.h"
 #include <ctype.h>
 #include "flow/client/patterns.h"

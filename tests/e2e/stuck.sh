@@ -135,7 +135,7 @@ scheduler_sees_taint() {
 check "the scheduler knows of the cordon and the taint" eventually 20 scheduler_sees_taint
 apply pod late >/dev/null
 says pod/late 'worker-1: cordoned +worker-2: the pod does not tolerate the taint stuck=yes:NoSchedule'
-says node/worker-1 'Pod guarded-.* cannot be evicted from worker-1: the PodDisruptionBudget guarded'
+says node/worker-1 'Pod stuck/guarded-.* cannot be evicted from worker-1: the PodDisruptionBudget guarded'
 says deployment/guarded 'PodDisruptionBudget guarded allows no disruption'
 says pdb/guarded 'allows no eviction'
 k uncordon worker-1 >/dev/null

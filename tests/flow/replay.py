@@ -25,21 +25,21 @@ def describe_data(answer):
     return lines, is_sound
 
 
-def saved_again(case, question, recording):
-    """The older recordings have whole objects, as a cluster has. Returns the answer from the reduced file that --save writes."""
+def ask_and_save(case, question, recording):
+    """The older recordings have whole objects, as a cluster has. Also returns the JSON answer from the reduced file that --save writes."""
     with tempfile.TemporaryDirectory() as directory:
-        ask(case, question, "--load=-", f"--save={directory}/saved", stdin=recording)
-        return ask(case, question, f"--load={directory}/saved", "-ojson")
+        answer = ask(case, question, "--load=-", f"--save={directory}/saved", stdin=recording)
+        return answer, ask(case, question, f"--load={directory}/saved", "-ojson")
 
 
 def replay(case):
     recording = gzip.decompress(case.recording.read_bytes()).decode()
     right, text = True, ""
     for question in case.questions:
-        answer = ask(case, question, "--load=-", stdin=recording)
+        answer, from_saved = ask_and_save(case, question, recording)
         data, is_sound = describe_data(ask(case, question, "--load=-", "-ojson", stdin=recording))
         right &= is_sound and is_right(case, question, answer)
-        reduced, _ = describe_data(saved_again(case, question, recording))
+        reduced, _ = describe_data(from_saved)
         if reduced != data:
             return False, f"{answer}{data}After --save and --load:\n{reduced}"
         text += f"$ kubectl flow {question}".strip() + f"\n{answer.strip()}\n{data}"

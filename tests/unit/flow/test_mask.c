@@ -120,6 +120,8 @@ static const char *const derived[][4] = {
     {"/api/v1/configmaps", "{'data':{'.pgpass':'db:5433:a:b','url':'db:5433'}}", "", "db:5433"},
     {"/apis/networking.k8s.io/v1/ingresses", "{'paths':[{'path':'/v2/Hooks/M3C9MtdC02Pb09'}]}", "",
      "/v2/Hooks/masked\""},
+    {"/flow/v1/tree", "{'steps':[{'error':'persistentvolumeclaim not found in podCIDRs'}]}", "",
+     "persistentvolumeclaim not found in podCIDRs"},
     {CUSTOM, "{'spec':{'issuerRef':{'name':'company'},'running':false}}", "",
      "\"company\"},\"running\":false"},
     {CUSTOM, "{'status':{'conditions':[{'reason':'NoIssuer','message':'there is no Issuer'}]}}", "",
