@@ -46,7 +46,7 @@ bool looks_like_words(const char *text)
 {
     PATTERN(
         word,
-        "(?-i)\\A([A-Z]{0,16}|([A-Z]?[a-z]{1,16})?([A-Z]{1,5}[a-z]{2,14}+|Id|Of|In|To|Is|On|By|At){0,8}"
+        "(?-i)\\A([A-Z]{0,16}|([A-Z]?[a-z]{1,16})?([A-Z]{1,5}[a-z]{2,14}+|A[nst]|I[dfnps]|O[fnr]|To|By|No|Up){0,8}"
         "([A-Z]{1,4}s?)?)\\d{0,2}\\z|\\A\\d{1,5}\\z"
         "|\\A(?!.*[^aeiouy]{5})[a-z]{17,40}\\z"); /* persistentvolumeclaims */
     bool all = true;

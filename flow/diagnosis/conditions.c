@@ -86,13 +86,13 @@ static const cJSON *off_switch(const cJSON *object, const cJSON *condition)
                        *field;
     for (size_t i = 0; i < ARRAY_LEN(places); i++)
         cJSON_ArrayForEach (field, places[i]) {
-            const char *name = field->string ? field->string : "";
-            bool is_state = pattern_occurs(name, "stat(e|us)\\z|phase|strategy|power|^reason");
-            if (cJSON_IsString(field) ? is_state && pattern_test(&off, field->valuestring)
-                : cJSON_IsTrue(field)
-                    ? pattern_test(&off, name)
-                    : i == 0 && !field->child && !field->valueint &&
-                          one_of(name, "running,enabled,active,replicas,instances"))
+            const char *name = field->string ? field->string : "",
+                       *text = cJSON_GetStringValue(field);
+            bool is_zero = cJSON_IsFalse(field) || (cJSON_IsNumber(field) && !field->valueint);
+            if ((text && pattern_test(&off, text) &&
+                 pattern_occurs(name, "stat(e|us)\\z|phase|strategy|power|^reason")) ||
+                (cJSON_IsTrue(field) && pattern_test(&off, name)) ||
+                (is_zero && i == 0 && one_of(name, "running,enabled,active,replicas,instances")))
                 return field;
         }
     return NULL;
@@ -132,9 +132,10 @@ static void report_condition(struct inquiry *inquiry, const cJSON *object, const
         add_detail(finding, SAY("condition/off", ARG(field, off->string), ARG(value, off)));
     if (is_custom_object(object))
         assume(finding, "object-is-meant-to-be-ready");
-    if (finding && names_failure(condition))
+    /* A failure in its own words is a cause, and anything else a symptom of what it depends on. */
+    if (finding && is_custom_object(object) && names_failure(condition))
         json_set_bool(finding, "isFailure", true);
-    if (!off && (!is_custom_object(object) || !names_failure(condition)))
+    else if (!off)
         mark_consequence(inquiry, finding, below);
 }
 
@@ -161,11 +162,18 @@ static bool check_operator(struct inquiry *inquiry, const cJSON *object)
     /* Some operators never write a status, and some resources are only settings. */
     bool is_untouched =
         part && !json_get(object, "status") && !inquiry->chain[inquiry->depth - 1].parts;
-    if ((!is_untouched && (observed <= 0 || observed >= generation)) || off_switch(object, NULL))
+    if (!is_untouched && (observed <= 0 || observed >= generation))
         return false;
-    bool is_late = inquiry_age_of_spec(inquiry, object) >= OPERATOR_SECONDS;
-    cite_part(report(inquiry, object, is_late ? STUCK : WORKING, NULL,
-                     SAY("operator", ARG(isUntouched, is_untouched))),
+    const cJSON *off = off_switch(object, NULL);
+    bool is_late = inquiry_age_of_spec(inquiry, object) >= OPERATOR_SECONDS,
+         is_paused = cJSON_IsTrue(off);
+    cite_part(report(inquiry, object,
+                     is_paused ? AS_CONFIGURED
+                     : is_late ? STUCK
+                               : WORKING,
+                     NULL,
+                     SAY("operator", ARG(isUntouched, is_untouched),
+                         ARG(pause, is_paused ? off->string : NULL))),
               object, json_path(object, "metadata.generation"));
     return true;
 }

@@ -109,11 +109,13 @@ static int points_for(const struct search *search, const cJSON *workload)
                has_word(name_of(lease_of(search, workload)), strchr(domain, '.') ? domain : group);
 }
 
-/* Sets *is_complete if no workload was hidden from the user. */
-static const cJSON *find_controller(struct search *search, bool *is_complete)
+/* A thousand objects of one kind cost one search. */
+static const cJSON *find_controller(struct search *search)
 {
     static const char *const types[] = {"deployments.apps", "statefulsets.apps"};
-    *is_complete = inquiry_list(search->inquiry, *types, NULL, NULL) != NULL;
+    cleanup_free char *key = mem_printf("%p %s", (const void *)search->kind, search->name);
+    if (strmap_has(&search->inquiry->backends, key))
+        return strmap_get(&search->inquiry->backends, key);
     if (search->kind) {
         add_rights(search, inquiry_list(search->inquiry, "clusterrolebindings", NULL, NULL));
         add_rights(search, list_widely(search, "rolebindings", NULL));
@@ -127,6 +129,7 @@ static const cJSON *find_controller(struct search *search, bool *is_complete)
             most = points > most ? points : most;
         }
     strmap_clear(&search->rights, NULL);
+    strmap_put(&search->inquiry->backends, key, best);
     return best;
 }
 
@@ -182,10 +185,10 @@ static cJSON *examine_controller(struct inquiry *inquiry, const cJSON *object, c
                             .kind =
                                 is_custom_object(object) ? inquiry_kind_of(inquiry, object) : NULL,
                             .name = json_str_or(finding, "waitsFor", "")};
-    bool is_complete;
-    const cJSON *workload = find_controller(&search, &is_complete);
+    const cJSON *workload = find_controller(&search);
     if (!workload) {
-        if (is_complete && !field_is(finding, "cause", "condition"))
+        if (inquiry_list(inquiry, "deployments.apps", NULL, NULL) &&
+            !field_is(finding, "cause", "condition"))
             add_detail(finding, SAY("controller/none"));
         return NULL;
     }
@@ -193,15 +196,16 @@ static cJSON *examine_controller(struct inquiry *inquiry, const cJSON *object, c
                             ARG(namespace, namespace_of(workload)), ARG(name, name_of(workload))));
     /* That advice was to install the controller, or to do without it. */
     drop_advice(finding);
-    if (json_int(workload, "spec.replicas", 1) == 0) {
-        cJSON *cause = report(inquiry, workload, finding ? STUCK : HINT, NULL,
-                              SAY("scaled-to-zero/controller"));
+    const char *uid = json_str_or(workload, "metadata.uid", "");
+    cJSON *cause = cause_below(inquiry, workload);
+    if (!cause && json_int(workload, "spec.replicas", 1) == 0) {
+        cause = report(inquiry, workload, finding ? STUCK : HINT, NULL,
+                       SAY("scaled-to-zero/controller"));
         confirm_field(cause, workload, "spec.replicas");
         assume(cause, "workload-is-the-controller");
         fix_set(cause, workload, workload, "spec.replicas", json_create_number(1));
-        return inquiry->last_stuck;
+        strmap_put(&inquiry->causes, uid, cause);
     }
-    cJSON *cause = cause_below(inquiry, workload);
     if (!cause && finding)
         add_state(&search, finding, workload);
     return cause;
@@ -209,13 +213,13 @@ static cJSON *examine_controller(struct inquiry *inquiry, const cJSON *object, c
 
 cJSON *find_controller_cause(struct inquiry *inquiry, const cJSON *object, cJSON *finding)
 {
-    bool is_condition = field_is(finding, "cause", "condition") && is_custom_object(object);
-    if (!field_is(finding, "state", "stuck") ||
-        !(is_condition || json_get(finding, "waitsFor") || field_is(finding, "cause", "operator")))
+    bool is_unready = field_is(finding, "cause", "condition") && is_custom_object(object) &&
+                      !json_get(finding, "intended");
+    if (!is_unready && !(field_is(finding, "state", "stuck") &&
+                         (json_get(finding, "waitsFor") || field_is(finding, "cause", "operator"))))
         return NULL;
     cJSON *cause = examine_controller(inquiry, object, finding);
-    /* A controller that has written the condition may have another fault as well. */
-    return is_condition && json_get(finding, "isFailure") ? NULL : cause;
+    return json_get(finding, "isFailure") ? NULL : cause;
 }
 
 void follow_controller(struct inquiry *inquiry, const cJSON *object)

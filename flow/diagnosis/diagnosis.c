@@ -117,7 +117,7 @@ cJSON *diagnose(struct api *api, const struct kinds *kinds, const struct kind *k
     inquiry.may_fetch = inquiry.reader.may_vary = may_fetch;
     mask_learn(&inquiry.mask, path, object);
     if (exists) {
-        examine_asked(&inquiry, object);
+        walk(&inquiry, object, true);
     } else {
         object = cJSON_CreateObject();
         json_set_str(object, "kind", kind->name);

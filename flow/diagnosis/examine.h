@@ -7,9 +7,9 @@
 enum { PATIENCE_SECONDS = 3 };
 
 /* --- walk.c. The follow_ and find_ functions of the other files are its edges. --- */
-/* Checks the object and what it depends on, each once. NULL is fine. */
-bool examine(struct inquiry *inquiry, const cJSON *object);
-void examine_asked(struct inquiry *inquiry, const cJSON *object);
+/* Checks the object and what it depends on, each once. NULL is fine. is_asked: by the user. */
+bool walk(struct inquiry *inquiry, const cJSON *object, bool is_asked);
+bool examine(struct inquiry *inquiry, const cJSON *object); /* the same, if it is not */
 /* As examine(), but returns the deepest finding that is stuck, or NULL. */
 cJSON *cause_below(struct inquiry *inquiry, const cJSON *object);
 /* Does the object at hand, or a part of it, have a finding so far? */
@@ -159,7 +159,7 @@ void explain_failed_request(struct inquiry *inquiry, cJSON *finding, const cJSON
 void examine_claim(struct inquiry *inquiry, const cJSON *claim);
 void examine_volume(struct inquiry *inquiry, const cJSON *volume);
 bool examine_claims_of_pod(struct inquiry *inquiry, const cJSON *pod);
-bool pod_uses_claim(const cJSON *pod, const char *claim);
+bool pod_uses_claim(const cJSON *pod, const void *claim); /* its name; pod: may be a template */
 
 /* --- network.c --- */
 void examine_service(struct inquiry *inquiry, const cJSON *service);

@@ -35,7 +35,7 @@ struct inquiry {
     struct strmap unreadable;      /* resources; 1 if forbidden, 0 if a saved file lacks them */
     struct strmap events;          /* by the uid of their object: arrays of references */
     struct strmap examined;        /* by uid: whether something was found */
-    struct strmap backends;        /* by uid: see pod_of_service() */
+    struct strmap backends;        /* for pod_of_service() and find_controller() */
     struct strmap folded;          /* the findings, by what makes them equal */
     struct visit chain[CHAIN_MAX]; /* from the object that was asked about to the one at hand */
     int depth;

@@ -129,14 +129,14 @@ cJSON *find_maker(struct inquiry *inquiry, const cJSON *object, cJSON *finding)
                                                                     namespace_of(object)))) {
         const char *rest = text_after(name, name_of(maker));
         bool is_named = has_string(json_get(maker, "spec"), name);
-        cJSON *cause =
-            is_named || (rest && (!*rest || *rest == '-')) ? cause_below(inquiry, maker) : NULL;
-        if (!cause)
+        if (!(is_named || (rest && (!*rest || *rest == '-'))) || !examine(inquiry, maker))
             continue;
-        add_detail(finding, SAY("reference/maker", ARG(kind, kind_of(maker)),
-                                ARG(maker, name_of(maker)), ARG(name, name)));
+        const cJSON *ready = condition_of(maker, "Ready");
+        add_detail(finding,
+                   SAY("reference/maker", ARG(kind, kind_of(maker)), ARG(maker, name_of(maker)),
+                       ARG(name, name), ARG(message, json_str(ready, "message"))));
         drop_advice(finding);
-        return cause;
+        return cause_below(inquiry, maker);
     }
     return NULL;
 }

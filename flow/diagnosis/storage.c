@@ -7,7 +7,7 @@
 enum { VOLUMES_SHOWN = 5, PROVISIONER_PATIENCE_SECONDS = 10 };
 #define CLASSES "storageclasses.storage.k8s.io"
 
-bool pod_uses_claim(const cJSON *pod, const char *claim)
+bool pod_uses_claim(const cJSON *pod, const void *claim)
 {
     const cJSON *volume;
     cJSON_ArrayForEach (volume, json_path(pod, "spec.volumes")) {
@@ -107,11 +107,6 @@ static void report_no_volume(struct inquiry *inquiry, const cJSON *claim, const 
     explain_released(inquiry, finding, claim);
 }
 
-static bool template_uses_claim(const cJSON *template, const void *claim)
-{
-    return pod_uses_claim(template, claim);
-}
-
 static void examine_consumers(struct inquiry *inquiry, const cJSON *claim)
 {
     bool has_consumer = false;
@@ -122,7 +117,7 @@ static void examine_consumers(struct inquiry *inquiry, const cJSON *claim)
             examine(inquiry, pod);
         }
     if (!has_consumer)
-        examine_workloads(inquiry, namespace_of(claim), template_uses_claim, name_of(claim));
+        examine_workloads(inquiry, namespace_of(claim), pod_uses_claim, name_of(claim));
     if (!has_consumer && !has_reported(inquiry))
         confirm_field(report(inquiry, claim, AS_CONFIGURED, "scheduler", SAY("first-consumer")),
                       claim, "status.phase");

@@ -116,7 +116,7 @@ static const char *key_of(const cJSON *object)
     return json_str_or(object, "metadata.uid", name_of(object));
 }
 
-static bool walk(struct inquiry *inquiry, const cJSON *object, bool is_asked)
+bool walk(struct inquiry *inquiry, const cJSON *object, bool is_asked)
 {
     if (!object || inquiry->depth >= CHAIN_MAX)
         return false;
@@ -152,14 +152,10 @@ bool examine(struct inquiry *inquiry, const cJSON *object)
     return walk(inquiry, object, false);
 }
 
-void examine_asked(struct inquiry *inquiry, const cJSON *object)
-{
-    walk(inquiry, object, true);
-}
-
 cJSON *cause_below(struct inquiry *inquiry, const cJSON *object)
 {
-    return examine(inquiry, object) ? strmap_get(&inquiry->causes, key_of(object)) : NULL;
+    examine(inquiry, object);
+    return strmap_get(&inquiry->causes, key_of(object));
 }
 
 bool has_reported(const struct inquiry *inquiry)

@@ -105,10 +105,10 @@ case(
 case(
     "operator-off",
     "the operator is scaled to 0",
-    "Deployment keeper is scaled to 0",
+    r"\A(?!.*same goes).*Deployment keeper is scaled to 0.*Database orders, Database users",
     *operator(spec="replicas: 0"),
-    then=[custom()],
-    ask=ORDERS,
+    then=[custom(), custom(name="users")],
+    ask="",
 )
 case(
     "operator-elsewhere",
@@ -399,6 +399,7 @@ case(
     then=[helm("install", workload()), helm("upgrade", workload(), hook("pre-upgrade", "exit 1")), helm("upgrade --wait", workload())],
     ask="deployment/web,",
 )
+case("operator-paused", "the resource is paused on purpose", HEALTHY, definition(), then=[custom("spec: {paused: true}")], ask=ORDERS)
 case(
     "webhook-works",
     "the webhook admits the pod",
