@@ -72,7 +72,8 @@ bool check_sources(struct inquiry *inquiry, const cJSON *pod, const cJSON *part,
 {
     size_t before = inquiry->reported;
     cleanup_references struct references all = sources_in(inquiry, pod, part);
-    for (const struct reference *source = all.items; source < all.items + all.count; source++) {
+    for (const struct reference *source = all.items; source && source < all.items + all.count;
+         source++) {
         if (json_bool(source->parent, "optional", false))
             continue;
         cleanup_free char *not_found =

@@ -102,7 +102,7 @@ cJSON *find_named_cause(struct inquiry *inquiry, const cJSON *object, cJSON *fin
     cleanup_references struct references all =
         references_in(inquiry, object, json_get(object, "spec"));
     cJSON *cause = NULL;
-    for (const struct reference *one = all.items; one < all.items + all.count; one++) {
+    for (const struct reference *one = all.items; one && one < all.items + all.count; one++) {
         bool missing;
         cJSON *below = cause_below(inquiry, reference_get(inquiry, one, &missing));
         cause = cause ? cause : below;

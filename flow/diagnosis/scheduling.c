@@ -32,7 +32,7 @@ static void check_device_claims(struct inquiry *inquiry, const cJSON *pod)
                                                (struct event_filter){
                                                    .reasons = "FailedResourceClaimCreation"})
                                : NULL;
-    for (const struct reference *one = all.items; one < all.items + all.count; one++) {
+    for (const struct reference *one = all.items; one && one < all.items + all.count; one++) {
         bool missing;
         const cJSON *found = reference_get(inquiry, one, &missing);
         if (made && same_text(one->kind->name, "ResourceClaimTemplate"))
