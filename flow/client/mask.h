@@ -33,6 +33,7 @@ cJSON *mask_field(const struct mask *mask, const cJSON *object, const char *path
  */
 cJSON *mask_result(const struct mask *mask, cJSON *result);
 
+#define MASK_PROGRAM "(program)" /* the name of a text whose first word is a program */
 /* The caller frees the results. name: of the variable or key, or "". */
 char *mask_free_text(const struct mask *mask, const char *name, const char *text);
 /* A log or a message stays readable, so it loses only what looks like a credential. */

@@ -2,9 +2,6 @@
 #pragma once
 #include "flow/client/mask.h"
 
-/* As the name of free text: its first word is a program. */
-#define MASK_PROGRAM "(program)"
-
 void mask_learn_name(struct mask *mask, const char *name);
 void mask_learn_free_text(struct mask *mask, const char *name, const char *text);
 /* As mask_message(), for text that may quote objects that the mask has not seen. */

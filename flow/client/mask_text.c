@@ -92,11 +92,15 @@ void mask_learn_free_text(struct mask *mask, const char *name, const char *text)
     cleanup_strmap struct strmap left = {0};
     add_words(&left, redacted);
     const char *at = text;
-    for (char *token; (token = next_run(&at, is_in_token)); free(token))
+    for (char *token; (token = next_run(&at, is_in_token)); free(token)) {
+        bool is_random = false; /* the short parts of a UUID are so too */
         EACH_WORD(word, token)
-    if (strlen(word) >= SECRET_MIN && !is_in_vocabulary(word) && !is_port_in(word, text) &&
-        (!strmap_has(&left, word) || (strlen(token) >= RANDOM_MIN && looks_random(word))))
-        strmap_add(&mask->secrets, word);
+        is_random |= strlen(token) >= RANDOM_MIN && looks_random(word);
+        EACH_WORD(word, token)
+        if (strlen(word) >= SECRET_MIN && !is_in_vocabulary(word) && !is_port_in(word, text) &&
+            (!strmap_has(&left, word) || (is_random && !looks_like_words(word))))
+            strmap_add(&mask->secrets, word);
+    }
 }
 
 static bool is_secret(const struct mask *mask, const char *word)
@@ -151,7 +155,8 @@ static bool is_derived(const struct token *token)
         (token->start == token->all || follows(token, "\n") || follows(token, "  "));
     return pattern_test(&lower_case, token->text) &&
            (token->is_in_path || token->is_named || is_directive || follows(token, "://") ||
-            follows(token, REDACTED "@") || pattern_test(&setting, next));
+            follows(token, REDACTED "@") ||
+            (pattern_test(&setting, next) && (*next != ':' || !follows(token, ":"))));
 }
 
 static bool may_show(const struct mask *mask, const struct token *token)
@@ -215,7 +220,7 @@ static char *mask_quotations(const struct mask *mask, const char *text)
     PATTERN(
         quotation,
         "(?:hook \\(\\[|command '|command \"|exec: \"|executable file `)\\K.+?"
-        "(?=\\]\\) for |['\"] (timed out|exited)|\": |` not found)|://[^\\s\"?]*\\K\\?[^\\s\"]+");
+        "(?=\\]\\) for |['\"] (timed out|exited)|\": |` not found)|(?<=[\\w/])\\?[\\w-]+=[^\\s\"]+");
     struct buf out = {0};
     size_t bounds[2] = {0}, copied = 0, length = strlen(text);
     for (; pattern_next(&quotation, text, length, bounds); copied = bounds[1]) {

@@ -22,7 +22,7 @@ char *redact_text(const char *text)
         "|(?<![^\\s\"'=])[\\w.-]{1,80}:(?!//|\\$)[^\\s\"']{1,200}(?=@(?!sha\\d))"
         "|(-u|--user) [\\w.-]{1,80}:\\K[^\\s\"'$]+"
         "|(" CREDENTIAL "(=| = |\": ?(?=\"))|^[ \\w.-]{0,80}" CREDENTIAL
-        ": (?=\\S+$)|(requirepass|masterauth|bearer|authorization: basic|--password|--token) |password (?='))"
+        ": (?=\\S+$)|(requirepass|masterauth|bearer|authorization: basic|with password|--password|--token) |password (?='))"
         "[\"']?\\K[^\\s\"'&;$*][^\\s\"'&;]*"
         "|PRIVATE KEY-----\\K[^-]+(?=-----END)");
     return pattern_replace(&password, text, REDACTED);

@@ -73,4 +73,11 @@ void follow_autoscalers(struct inquiry *inquiry, const cJSON *workload)
         if (field_is(one, "spec.scaleTargetRef.name", name_of(workload)) ||
             same_text(name_of(one), name_of(workload)))
             examine(inquiry, one);
+    /* One that scales to 0 is a custom resource. */
+    all = json_int(workload, "spec.replicas", 1)
+              ? NULL
+              : inquiry_custom_objects(inquiry, namespace_of(workload));
+    cJSON_ArrayForEach (one, all)
+        if (field_is(one, "spec.scaleTargetRef.name", name_of(workload)))
+            examine(inquiry, one);
 }

@@ -103,15 +103,17 @@ static enum urgency urgency_of(struct inquiry *inquiry, const cJSON *object, con
     bool is_new = inquiry_age(inquiry, object, "metadata.creationTimestamp") < OPERATOR_SECONDS;
     if (!is_custom_object(object))
         return STUCK;
+    /* An owner that is ready has got over it, as with an earlier attempt. */
+    const cJSON *owner = inquiry->depth > 1 ? inquiry->chain[inquiry->depth - 2].object : NULL;
+    if (is_owned_by(object, owner) && condition_is(owner, "Ready", "True"))
+        return HINT;
     if (names_failure(condition))
         return is_new ? WORKING : STUCK;
     if (inquiry->last_stuck)
         return STUCK;
     if (has_reported(inquiry) || inquiry_age_of_spec(inquiry, object) < SETTLING_SECONDS)
         return WORKING;
-    /* Nobody has asked for it, and nothing that was examined waits for it. */
-    return inquiry->depth == 2 && field_is(inquiry->chain[0].object, "kind", "Namespace") ? HINT
-                                                                                          : STUCK;
+    return is_unasked(inquiry) ? HINT : STUCK;
 }
 
 static void report_condition(struct inquiry *inquiry, const cJSON *object, const cJSON *condition)

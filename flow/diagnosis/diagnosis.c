@@ -14,7 +14,7 @@ static const char *const replica_counts[][3] = {
 /* "6 of 6 pods ready" alone would contradict the verdict that something is stuck. */
 static cJSON *describe_replicas(const cJSON *object, int64_t ready, int64_t wanted, bool is_stuck)
 {
-    if (!is_stuck || ready < wanted)
+    if (!is_stuck || ready < wanted || !wanted)
         return phrase_json(SAY("summary/replicas", ARG(ready, ready), ARG(wanted, wanted)));
     int64_t updated = json_int(object, "status.updatedReplicas",
                                json_int(object, "status.updatedNumberScheduled", 0));

@@ -35,20 +35,6 @@ static void explain_policy(const struct container *container, cJSON *finding)
     fix_container(container, finding, "imagePullPolicy", cJSON_CreateString("IfNotPresent"));
 }
 
-/* A node's list of images is short and may be old. */
-static bool runs_on_node(const struct container *container)
-{
-    const cJSON *pod, *status,
-        *pods =
-            inquiry_pods_on(container->inquiry, json_str_or(container->pod, "spec.nodeName", ""));
-    cJSON_ArrayForEach (pod, pods)
-        cJSON_ArrayForEach (status, json_path(pod, "status.containerStatuses"))
-            if (json_path(status, "state.running") &&
-                json_equal_at(status, container->spec, "image"))
-                return true;
-    return false;
-}
-
 static bool compare_with_node(const struct container *container, cJSON *finding)
 {
     static const char base[] = "([^/:@]+)(?:[:@][^/]*)?$";
@@ -73,10 +59,6 @@ static bool compare_with_node(const struct container *container, cJSON *finding)
                 names_are_similar(its_base, wanted_base))
                 list_add(&similar, "%s", has);
         }
-    if (always && runs_on_node(container)) {
-        explain_policy(container, finding);
-        return true;
-    }
     if (always)
         add_detail(finding, SAY("pull-policy/always"));
     if (similar.len)

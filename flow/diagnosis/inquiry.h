@@ -133,6 +133,8 @@ void mark_consequence(struct inquiry *inquiry, cJSON *finding, cJSON *cause);
 void add_note(struct inquiry *inquiry, const struct phrase *phrase);
 /* A note that keeps health from being verified. */
 void add_doubt(struct inquiry *inquiry, const struct phrase *phrase);
+/* Is the object at hand examined only because it is in the namespace? */
+bool is_unasked(const struct inquiry *inquiry);
 /* True for the first call with this text. */
 bool is_first_time(struct inquiry *inquiry, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

@@ -41,8 +41,13 @@ static void examine_failed_pod(struct inquiry *inquiry, const cJSON *pod)
     if (!reason && examine_containers(inquiry, pod))
         return;
     bool evicted = field_is(pod, "status.reason", "Evicted");
+    /* One pod that has been replaced is the past. Several are a pattern. */
+    const cJSON *workload = top_owner(inquiry, pod);
+    bool is_past =
+        json_int(workload, "status.readyReplicas", 0) >= json_int(workload, "spec.replicas", 1) &&
+        is_first_time(inquiry, "failed %s", json_str_or(workload, "metadata.uid", ""));
     cJSON *finding =
-        report(inquiry, pod, STUCK, "kubelet",
+        report(inquiry, pod, is_past ? HINT : STUCK, "kubelet",
                SAY("pod-failed", ARG(reason, reason), ARG(node, json_str(pod, "spec.nodeName"))));
     set_cause(finding, evicted ? "evicted" : "pod-failed");
     confirm_part(finding, pod, json_path(pod, "status.reason"));

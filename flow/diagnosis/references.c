@@ -6,16 +6,19 @@
 
 enum { REFERENCES_MAX = 200 };
 
-static const struct kind *kind_named(struct inquiry *inquiry, const cJSON *object,
+/* key: of the member, or of the list that it is in. */
+static const struct kind *kind_named(struct inquiry *inquiry, const cJSON *object, const char *key,
                                      const cJSON *member)
 {
-    PATTERN(suffix, "(?-i)(KeyRef|Ref|Name)\\z");
-    if (!one_of(member->string, "configMap,secret,service") &&
-        !pattern_test(&suffix, member->string))
+    PATTERN(suffix, "(?-i)(KeyRef|Refs?|Name)\\z");
+    if (same_text(key, "dependsOn") && !json_get(member, "kind"))
+        return inquiry_kind_of(inquiry, object);
+    if (!(member->child && one_of(key, "configMap,secret,service,dependsOn")) &&
+        !pattern_test(&suffix, key))
         return NULL;
     if (json_str(member, "apiVersion") && json_str(member, "kind"))
         return inquiry_kind_of(inquiry, member);
-    cleanup_free char *stem = pattern_replace(&suffix, member->string, "");
+    cleanup_free char *stem = pattern_replace(&suffix, key, "");
     const char *name = json_str_or(member, "kind", stem),
                *group = json_str_or(member, "group", json_str(member, "apiGroup"));
     /* Of two groups with that kind, the object's own is meant. */
@@ -40,8 +43,9 @@ static void collect(struct inquiry *inquiry, const cJSON *object, const cJSON *n
         const cJSON *field = cJSON_IsString(member)     ? member
                              : json_get(member, "name") ? json_get(member, "name")
                                                         : json_get(member, "secretName");
-        const struct kind *kind = member->string && cJSON_IsString(field) && *field->valuestring
-                                      ? kind_named(inquiry, object, member)
+        const char *key = member->string ? member->string : node->string;
+        const struct kind *kind = key && cJSON_IsString(field) && *field->valuestring
+                                      ? kind_named(inquiry, object, key, member)
                                       : NULL;
         if (!kind) {
             collect(inquiry, object, member, out);

@@ -54,6 +54,11 @@ void report_refusal(struct inquiry *inquiry, const cJSON *object, const struct p
                                         "spec.paramRef");
     if (parameters)
         add_detail(finding, SAY("policy-denied/parameters", ARG(reference, parameters)));
+    cleanup_free char *claim = pattern_find(message, "pvc (\\S+) is being deleted");
+    if (claim)
+        mark_consequence(
+            inquiry, finding,
+            cause_below(inquiry, inquiry_get(inquiry, "pvc", namespace_of(object), claim, NULL)));
     if (finding && json_path(object, "spec.template"))
         check_sources(inquiry, object, json_path(object, "spec.template.spec"), "");
     if (same_text(refusal->cause, "namespace-terminating"))

@@ -121,9 +121,11 @@ cJSON *compare_with_release(struct inquiry *inquiry, const cJSON *pod, cJSON *fi
                                        inquiry_age_of_spec(inquiry, release)))
         return NULL;
     const char *hook = annotation_of(top, "helm.sh/hook");
-    add_detail(finding, SAY("release/pod", ARG(release, json_str(release, "metadata.labels.name")),
-                            ARG(hasFailed, has_failed), ARG(hook, hook),
-                            ARG(isEarly, hook && text_after(hook, "pre-"))));
+    add_detail(
+        finding,
+        SAY("release/pod", ARG(release, json_str(release, "metadata.labels.name")),
+            ARG(status, json_str(release, "metadata.labels.status")), ARG(hook, hook),
+            ARG(isEarly, hook && (strstr(hook, "pre-install") || strstr(hook, "pre-upgrade")))));
     if (has_failed && field_is(finding, "state", "working")) {
         json_set_str(finding, "state", "stuck");
         assume(finding, "helm-has-waited-long-enough");

@@ -146,6 +146,11 @@ void add_doubt(struct inquiry *inquiry, const struct phrase *phrase)
     inquiry->has_doubt = true;
 }
 
+bool is_unasked(const struct inquiry *inquiry)
+{
+    return inquiry->depth == 2 && field_is(inquiry->chain[0].object, "kind", "Namespace");
+}
+
 bool is_first_time(struct inquiry *inquiry, const char *format, ...)
 {
     char key[1024];

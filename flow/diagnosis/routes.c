@@ -185,10 +185,6 @@ void examine_ingress(struct inquiry *inquiry, const cJSON *ingress)
                 check_rule(inquiry, ingress, json_str_or(rule, "host", ""), prefix);
             examine_backend(inquiry, ingress, json_get(path, "backend"),
                             inquiry->reported == before);
-            if (strlen(prefix) > 1 && !json_get(json_path(ingress, "metadata.annotations"),
-                                                "nginx.ingress.kubernetes.io/rewrite-target"))
-                add_note(inquiry, SAY("path-prefix/note", ARG(ingress, name_of(ingress)),
-                                      ARG(prefix, prefix)));
         }
     check_ingress_tls(inquiry, ingress);
     check_controller(inquiry, ingress);

@@ -72,28 +72,11 @@ bool explain_settings(const struct container *container, cJSON *finding, const c
     return true;
 }
 
-static bool is_mounted(const cJSON *containers, const char *volume)
-{
-    const cJSON *spec;
-    cJSON_ArrayForEach (spec, containers)
-        if (find_named(json_get(spec, "volumeMounts"), volume) ||
-            find_named(json_get(spec, "volumeDevices"), volume))
-            return true;
-    return false;
-}
-
 void note_unused_settings(const struct container *container)
 {
-    const cJSON *pod = container->pod, *volume, *field;
+    const cJSON *pod = container->pod, *field;
     cleanup_json cJSON *absent = find_absent_source(container, NULL, &field);
     if (absent)
         add_doubt(container->inquiry,
                   SAY("optional-source/note", ARG(pod, name_of(pod)), ARG(absent, absent)));
-    cJSON_ArrayForEach (volume, json_path(pod, "spec.volumes")) {
-        const char *name = json_str_or(volume, "name", "");
-        if (!is_mounted(json_path(pod, "spec.containers"), name) &&
-            !is_mounted(json_path(pod, "spec.initContainers"), name))
-            add_doubt(container->inquiry,
-                      SAY("volume/unused", ARG(volume, name), ARG(pod, name_of(pod))));
-    }
 }

@@ -259,7 +259,8 @@ static int offer_command(struct lookup *lookup, const cJSON *spec)
 static void offer_overview(struct lookup *lookup, const char *command)
 {
     cleanup_json cJSON *variables = container_environment(lookup->container);
-    cleanup_free char *line = shortened(lookup, "", command);
+    cleanup_free char *line = shortened(
+        lookup, json_get(lookup->container->spec, "command") ? MASK_PROGRAM : "", command);
     cleanup_buf struct buf names = {0};
     const cJSON *variable;
     cJSON_ArrayForEach (variable, variables) {

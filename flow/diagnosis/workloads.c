@@ -240,8 +240,9 @@ void examine_stateful_set(struct inquiry *inquiry, const cJSON *set)
 
 static void report_no_node(struct inquiry *inquiry, const cJSON *set)
 {
-    cJSON *finding =
-        report(inquiry, set, STUCK, "controller-manager", SAY("no-node-fits/daemon-set"));
+    cJSON *finding = report(inquiry, set, is_unasked(inquiry) ? HINT : STUCK, "controller-manager",
+                            SAY("no-node-fits/daemon-set"));
+    assume(finding, "cluster-has-nodes-for-it");
     confirm_field(finding, set, "status.desiredNumberScheduled");
     fix_name(finding, set,
              json_path(set, "spec.template.spec.nodeSelector") ? "spec.template.spec.nodeSelector"

@@ -101,7 +101,7 @@ const struct message messages_for_cluster[] = {
     {"runtime-class", "cannot {action}: its RuntimeClass is missing or does not match.",
      "Create the RuntimeClass, or correct runtimeClassName."},
     {"invalid", "cannot {action}: the API finds it invalid.", NULL},
-    {"refused", "cannot {action}: the API refuses it.", NULL},
+    {"refused", "cannot {action}.", NULL},
     {"limit-range/default", "Related: the LimitRange {limitRange}, which may give a default limit.",
      NULL},
     {"scheduling-gate", "is not scheduled until its scheduling gate {gates} is removed.",

@@ -36,7 +36,7 @@ const struct message messages_for_operators[] = {
      "records revision {revision} of the Helm release {release} as {status} ({age} ago).",
      "{status=failed?`helm -n {namespace} history {release}` has Helm's reason.|{waits?Helm may still be waiting.|Nothing in the release is waiting. If Helm is no longer running, it refuses further upgrades until the release is rolled back or uninstalled.}}"},
     {"release/pod",
-     "{hook?It is a {hook} hook of|It belongs to} the Helm release {release}, which {hasFailed?has failed|is not finished}.{hook?| With --wait, Helm runs post-install and post-upgrade hooks only after this pod is ready.}{isEarly? Such a hook runs before Helm creates or changes the chart's other objects.}",
+     "{hook?It is a {hook} hook of|It belongs to} the Helm release {release}, which {status=failed?has failed|is {status}}.{hook?| With --wait, Helm runs post-install and post-upgrade hooks only after this pod is ready.}{isEarly? Such a hook runs before Helm creates or changes the chart's other objects.}",
      NULL},
     {"webhook-gone", "That webhook has been removed since, but there has been no further attempt.",
      "Wait for the next attempt, or cause one by changing the object."},

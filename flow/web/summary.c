@@ -118,7 +118,11 @@ static void add_url(cJSON *summary, const char *host, const char *port, const cJ
     cleanup_free char *url =
         mem_printf("http://%s%s%s", host, port, json_str_or(path, "path", "/"));
     /* The path of a webhook may be its token. */
-    cleanup_free char *masked = mask_message(&(struct mask){0}, url);
+    cleanup_mask struct mask mask = {0};
+    cleanup_json cJSON *paths = cJSON_CreateObject();
+    cJSON_AddItemToArray(json_ensure_array(paths, "paths"), json_dup(path));
+    mask_learn(&mask, "", paths);
+    cleanup_free char *masked = mask_message(&mask, url);
     if (same_text(masked, url))
         json_append_str(json_ensure_array(summary, "urls"), url);
 }

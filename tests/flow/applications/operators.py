@@ -3,7 +3,7 @@
 from manifests import BUSYBOX, CLAIMED, FROM_SECRET, FROM_SETTINGS, HEALTHY, IDLE, QUICK_DNS, READY, SERVE
 from manifests import case, claim, container, env, grant, ingress, job, mount, policy, polls, probe, secret, service, settings, thing
 from manifests import volume, workload
-from programs import edit, kube, mounted, node, tcp, up
+from programs import edit, kube, mounted, node, patch, tcp, up
 
 GROUP = "NAMESPACE.example.com"
 ORDERS = f"databases.{GROUP}/orders"
@@ -60,8 +60,8 @@ def webhook(rule="apiGroups: [''], resources: [pods], operations: [CREATE]", bun
     )
 
 
-def guard(before="", patch="[]"):
-    code = f"const patch = {patch}; " + before + """; require('https').createServer(
+def guard(before="", change="[]"):
+    code = f"const patch = {change}; " + before + """; require('https').createServer(
         {key: fs.readFileSync('/tls/key'), cert: fs.readFileSync('/tls/crt')}, async (req, res) => {
         const review = await require('stream/consumers').json(req); res.setHeader('content-type', 'application/json');
         const change = patch.length ? {patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch))} : {};
@@ -176,6 +176,36 @@ case(
     ask=f"certificates.{GROUP}/tls",
 )
 case(
+    "depends-on",
+    "the resource depends on another, which refers to one that has failed",
+    "Issuer company.*no such branch",
+    definition(status=False),
+    definition("Issuer", False),
+    then=[
+        custom(not_ready("Failed", "no such branch"), "company", "Issuer"),
+        custom(f"spec: {{resourceRefs: [{{apiVersion: {GROUP}/v1, kind: Issuer, name: company}}]}}, " + not_ready("Wait", "a"), "base"),
+        custom("spec: {dependsOn: [{name: base}]}, " + not_ready("Wait", "b")),
+    ],
+    ask=ORDERS,
+)
+case(
+    "scaler-fails",
+    "a custom autoscaler leaves the Deployment at 0",
+    "Scaler web.*cannot read the queue",
+    definition("Scaler", False),
+    workload(spec="replicas: 0"),
+    then=[custom("spec: {scaleTargetRef: {name: web}}, " + not_ready("CheckFailed", "cannot read the queue"), "web", "Scaler")],
+)
+case(
+    "claim-held-by-pod",
+    "the StatefulSet's claim is being deleted, and another pod uses it",
+    "data-web-0 is being deleted.*pod backup",
+    edit(claim(), "metadata.name", "data-web-0"),
+    workload(name="backup", pod=volume("persistentVolumeClaim: {claimName: data-web-0}"), text=mount("/data")),
+    then=[*up("backup"), "delete pvc/data-web-0 --wait=false", edit(workload(kind="StatefulSet"), "spec.volumeClaimTemplates", [claim()])],
+    ask="sts/web",
+)
+case(
     "webhook-other-ca",
     "the caBundle is of another certificate",
     "not signed by a CA in its caBundle",
@@ -287,7 +317,7 @@ case(
     "webhook-adds-container",
     "an injected container's image is missing",
     "container mesh.*not from its workload's template",
-    *guard(patch=f"[{{op: 'add', path: '/spec/containers/-', value: {{name: 'mesh', image: '{BUSYBOX}0'}}}}]"),
+    *guard(change=f"[{{op: 'add', path: '/spec/containers/-', value: {{name: 'mesh', image: '{BUSYBOX}0'}}}}]"),
     then=[*up("guard"), edit(webhook(), "kind", "MutatingWebhookConfiguration"), "sleep 2", workload()],
 )
 
@@ -400,6 +430,28 @@ case(
     ask="deployment/web,",
 )
 case("operator-paused", "the resource is paused on purpose", HEALTHY, definition(), then=[custom("spec: {paused: true}")], ask=ORDERS)
+case(
+    "no-special-nodes",
+    "the DaemonSet is for nodes that this cluster does not have",
+    HEALTHY,
+    workload(kind="DaemonSet", pod="nodeSelector: {gpu: 'yes'}"),
+    ask="",
+)
+case(
+    "evicted-once",
+    "an evicted pod has been replaced",
+    HEALTHY,
+    edit(thing("v1", "Pod", "first, labels: {app: web}"), "spec", workload()["spec"]["template"]["spec"]),
+    then=[
+        "wait pod/first --for=condition=Ready --timeout=240s",
+        workload(kind="ReplicaSet"),
+        "wait pod/first --for=jsonpath={.metadata.ownerReferences[0].name}=web",
+        patch("pod/first --subresource=status", "status: {phase: Failed, reason: Evicted}"),
+        "sleep 5",
+        "wait rs/web --for=jsonpath={.status.readyReplicas}=1 --timeout=240s",
+    ],
+    ask="rs/web,",
+)
 case(
     "webhook-works",
     "the webhook admits the pod",
