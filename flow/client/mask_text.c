@@ -237,9 +237,10 @@ static char *mask_quotations(const struct mask *mask, const char *text)
 /* least: the length from which an unknown word that looks random is hidden. */
 static char *mask_words(const struct mask *mask, const char *text, size_t least)
 {
+    PATTERN(rest_of_uuid, "\\*\\*\\*(-([\\da-f]{4}|\\*\\*\\*)){3}-([\\da-f]{12}|\\*\\*\\*)");
     PATTERN(generated, "(?-i)\\A([b-df-hj-np-tv-xz24-9]{5,10}|\\d+(T\\d\\d|Z))\\z");
     cleanup_free char *redacted = redact_text(text), *plain = mask_quotations(mask, redacted);
-    struct buf out = {0};
+    cleanup_buf struct buf out = {0};
     const char *at = plain, *copied = plain;
     for (char *word; (word = next_run(&at, is_in_word)); free(word)) {
         size_t length = strlen(word);
@@ -252,7 +253,7 @@ static char *mask_words(const struct mask *mask, const char *text, size_t least)
         copied = at;
     }
     buf_adds(&out, copied);
-    return buf_take(&out);
+    return pattern_replace(&rest_of_uuid, buf_str(&out), REDACTED);
 }
 
 char *mask_message(const struct mask *mask, const char *text)

@@ -138,8 +138,6 @@ static void report_starting(struct inquiry *inquiry, const cJSON *pod)
     cJSON *finding =
         report(inquiry, pod, is_slow ? STUCK : WORKING, "kubelet", SAY("pending/kubelet"));
     set_cause(finding, is_slow ? "slow-start" : "pending");
-    if (is_slow)
-        advise_on_host(inquiry, finding, node, "kubelet");
 }
 
 static bool check_readiness_gates(struct inquiry *inquiry, const cJSON *pod)

@@ -126,6 +126,9 @@ cJSON *compare_with_release(struct inquiry *inquiry, const cJSON *pod, cJSON *fi
         SAY("release/pod", ARG(release, json_str(release, "metadata.labels.name")),
             ARG(status, json_str(release, "metadata.labels.status")), ARG(hook, hook),
             ARG(isEarly, hook && (strstr(hook, "pre-install") || strstr(hook, "pre-upgrade")))));
+    if (hook && seconds_at(top, "metadata.creationTimestamp") <
+                    seconds_at(release, "metadata.creationTimestamp"))
+        add_detail(finding, SAY("release/old-hook", ARG(revision, number_of(release))));
     if (has_failed && field_is(finding, "state", "working")) {
         json_set_str(finding, "state", "stuck");
         assume(finding, "helm-has-waited-long-enough");

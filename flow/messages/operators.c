@@ -44,5 +44,8 @@ const struct message messages_for_operators[] = {
      "is a Helm hook that has failed, but its release has been deployed or rolled back since.",
      NULL},
     {"policy-denied/parameters", "The binding's paramRef finds nothing: {reference}", NULL},
+    {"release/old-hook",
+     "It is left from before revision {revision}, and Helm cannot create a hook that still exists.",
+     NULL},
     {0},
 };

@@ -77,6 +77,11 @@ def hook(when, script):
     return edit(job(script, spec="backoffLimit: 0"), "metadata.annotations", {"helm.sh/hook": when})
 
 
+def kept(failed_hook):
+    failed_hook["metadata"]["annotations"]["helm.sh/hook-delete-policy"] = "hook-succeeded"
+    return failed_hook
+
+
 def helm(flags, *objects):
     return {"helm": flags, "objects": objects}
 
@@ -254,6 +259,17 @@ case(
     "task.*column exists.*pre-upgrade hook",
     then=[helm("install --wait", workload()), helm("upgrade", workload(IDLE), hook("pre-upgrade", "echo error: column exists; exit 1"))],
     ask="deployment/web,",
+)
+case(
+    "hook-left-behind",
+    "the corrected hook cannot be created, because the failed one is kept",
+    "left from before revision 3",
+    then=[
+        helm("install", workload()),
+        helm("upgrade", workload(), kept(hook("pre-upgrade", "exit 1"))),
+        "sleep 2",
+        helm("upgrade", workload(), kept(hook("pre-upgrade", "true"))),
+    ],
 )
 case(
     "hook-before-install",
