@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "flow/client/mask_internal.h"
 #include "flow/client/patterns.h"
+#include "flow/client/printable.h"
 #include "flow/client/redact.h"
 
 enum { SECRET_MIN = 4, SHORT_MAX = 5, NUMBER_MAX = 10, RANDOM_MIN = 8, KEY_MIN = 20 };
@@ -234,20 +235,35 @@ static char *mask_quotations(const struct mask *mask, const char *text)
     return buf_take(&out);
 }
 
+/* Returns how much of a word belongs to the escape before it, as in \n, \u003d, \x22 and %3D. */
+static size_t escape_length(char before, const char *word)
+{
+    size_t length = before == '%' ? 2 : 0;
+    if (before == '\\')
+        length = *word == 'u' ? 5 : *word == 'x' ? 3 : 1;
+    return length < strlen(word) ? length : 0;
+}
+
 /* least: the length from which an unknown word that looks random is hidden. */
 static char *mask_words(const struct mask *mask, const char *text, size_t least)
 {
     PATTERN(rest_of_uuid, "\\*\\*\\*(-([\\da-f]{4}|\\*\\*\\*)){3}-([\\da-f]{12}|\\*\\*\\*)");
     PATTERN(generated, "(?-i)\\A([b-df-hj-np-tv-xz24-9]{5,10}|\\d+(T\\d\\d|Z))\\z");
-    cleanup_free char *redacted = redact_text(text), *plain = mask_quotations(mask, redacted);
+    /* A colour sequence ends in a letter, which would join the word after it. */
+    cleanup_free char *uncoloured = printable_without_colours(text),
+                      *redacted = redact_text(uncoloured), *plain = mask_quotations(mask, redacted);
     cleanup_buf struct buf out = {0};
     const char *at = plain, *copied = plain;
     for (char *word; (word = next_run(&at, is_in_word)); free(word)) {
-        size_t length = strlen(word);
-        if (!is_secret(mask, word) &&
-            (length < least || strmap_has(&mask->names, word) || !looks_random(word) ||
-             pattern_test(&generated, word) || (least == KEY_MIN && !strpbrk(word, "0123456789"))))
+        size_t length = strlen(word),
+               escape = at - length > plain ? escape_length(*(at - length - 1), word) : 0;
+        bool is_hidden =
+            is_secret(mask, word) ||
+            (length >= least && !strmap_has(&mask->names, word) && looks_random(word) &&
+             !pattern_test(&generated, word) && (least != KEY_MIN || strpbrk(word, "0123456789")));
+        if (!is_hidden && !is_secret(mask, word + escape))
             continue;
+        length -= is_hidden ? 0 : escape;
         buf_add(&out, copied, (size_t)(at - length - copied));
         buf_adds(&out, REDACTED);
         copied = at;

@@ -27,6 +27,18 @@ static size_t colour_sequence_length(const char *text)
     return text[end] == 'm' ? end + 1 : 0;
 }
 
+char *printable_without_colours(const char *text)
+{
+    struct buf out = {0};
+    while (*text) {
+        size_t colour = colour_sequence_length(text), plain = 1 + strcspn(text + 1, "\x1b");
+        if (!colour)
+            buf_add(&out, text, plain);
+        text += colour ? colour : plain;
+    }
+    return buf_take(&out);
+}
+
 static size_t character_length(const char *text, const char *end)
 {
     return (unsigned char)*text < 0x80 ? 1 : json_utf8_length(text, (size_t)(end - text));

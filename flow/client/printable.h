@@ -6,5 +6,7 @@
  * Other control characters, characters that change the writing direction, and bytes that are not
  * UTF-8 are written as escapes such as \x1b. */
 void printable_add(struct buf *out, const char *text);
+/* Returns a copy without colour sequences. */
+char *printable_without_colours(const char *text);
 /* Appends JSON text with the same characters as \u escapes, which leaves its meaning unchanged. */
 void printable_add_json(struct buf *out, const char *json);

@@ -150,6 +150,14 @@ START_TEST(a_log_loses_the_credentials_of_objects)
     cleanup_free char *log =
         mask_message(&mask, "SQLException: tried Zx81hunter2Qq and swordfish.");
     ck_assert_str_eq(log, "SQLException: tried *** and ***.");
+    cleanup_free char *coloured =
+        mask_message(&mask, "tried \x1b[1;31mswordfish\x1b[0m \x1b[36mtoken=\x1b[0mabc \x1b[2J");
+    ck_assert_str_eq(coloured, "tried *** token=*** \x1b[2J");
+    cleanup_free char *field = mask_message(&mask, "\x1b[36mpassword\x1b[0m=marlin");
+    ck_assert_str_eq(field, "password=***");
+    cleanup_free char *escaped =
+        mask_message(&mask, "a\\nswordfish b%3Dswordfish c\\u003dswordfish d\\x22swordfish 5% \\u");
+    ck_assert_str_eq(escaped, "a\\n*** b%3D*** c\\u003d*** d\\x22*** 5% \\u");
 }
 END_TEST
 
