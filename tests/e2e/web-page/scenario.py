@@ -367,7 +367,8 @@ def markup_from_the_cluster_stays_text(page):
     choose(page, f"{NS}/Pod/markup")
     page.wait_for_text("#diagnosis pre", "<b>bold</b>")
     page.wait_for_text("#diagnosis pre", r"\nred\\u202e$")
-    kubectl("annotate", "pod/markup", f"note={MARKUP}", "--as", MARKUP, "--as-group=system:masters")
+    change = {"metadata": {"annotations": {"note": "new"}}, "spec": {"containers": [{"name": "c", "image": MARKUP}]}}
+    kubectl("patch", "pod/markup", "-p", json.dumps(change), "--as", MARKUP, "--as-group=system:masters")
     page.click(".row", "note")
     page.wait_for_text("#explain ins", "<b>bold</b>")
     page.wait_for_text("#explain dd", "^<img src=x")
