@@ -20,7 +20,8 @@ void mask_clear(struct mask *mask);
 
 /* request: the path that was read. */
 void mask_learn(struct mask *mask, const char *request, const cJSON *answer);
-void mask_learn_log(struct mask *mask, const char *log);
+/* Learns the words that remain of the log, and returns that as mask_message() does. */
+char *mask_learn_log(struct mask *mask, const char *log);
 
 /* Reduces an answer of the API, or of the collector, to the listed fields. Accepts NULL. */
 void mask_answer(const struct mask *mask, const char *request, cJSON *answer);

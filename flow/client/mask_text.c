@@ -76,10 +76,11 @@ void mask_learn_name(struct mask *mask, const char *name)
     add_words(&mask->names, name);
 }
 
-void mask_learn_log(struct mask *mask, const char *log)
+char *mask_learn_log(struct mask *mask, const char *log)
 {
-    cleanup_free char *shown = mask_message(mask, log);
+    char *shown = mask_message(mask, log);
     add_words(&mask->logged, shown);
+    return shown;
 }
 
 static bool is_port_in(const char *word, const char *text)

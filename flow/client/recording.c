@@ -139,7 +139,7 @@ void recording_mask(struct recording *recording)
     STRMAP_EACH (entry, &recording->answers)
         mask_learn(&mask, entry->key, json_get(entry->value, "json"));
     STRMAP_EACH (entry, &recording->answers)
-        mask_learn_log(&mask, json_str_or(entry->value, "text", ""));
+        free(mask_learn_log(&mask, json_str_or(entry->value, "text", "")));
     STRMAP_EACH (entry, &recording->answers) {
         mask_answer(&mask, entry->key, json_get(entry->value, "json"));
         mask_member(&mask, entry->value, "text");

@@ -43,10 +43,10 @@ static const cJSON *recent_warning(struct inquiry *inquiry, const cJSON *object)
 
 static bool put_first(cJSON *finding, const cJSON *said, const struct phrase *phrase)
 {
-    cleanup_free char *known = json_text(finding),
-                      *message =
-                          json_str(said, "message") ? json_text(json_get(said, "message")) : NULL;
-    if (!message || !*json_str(said, "message") || strstr(known, message))
+    if (!*json_str_or(said, "message", ""))
+        return false;
+    cleanup_free char *known = json_text(finding), *message = json_text(json_get(said, "message"));
+    if (strstr(known, message))
         return false;
     json_array_insert(json_ensure_array(finding, "details"), 0, phrase_json(phrase));
     return true;

@@ -57,8 +57,7 @@ const struct log *container_log(const struct container *container, bool previous
         return NULL;
     }
     cleanup_free char *lines = json_text_of_bytes(buf_str(&text), text.len),
-                      *masked = mask_message(&inquiry->mask, lines);
-    mask_learn_log(&inquiry->mask, masked);
+                      *masked = mask_learn_log(&inquiry->mask, lines);
     struct log *log = log_parse(masked);
     strmap_put(&inquiry->logs, path.data, log);
     phrase_append(inquiry->checked, SAY("checked/logs"));

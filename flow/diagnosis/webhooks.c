@@ -110,11 +110,12 @@ static bool is_called_in(const cJSON *webhook, const char *error)
 
 cJSON *find_webhook_cause(struct inquiry *inquiry, const cJSON *object, cJSON *finding)
 {
+    if (!field_is(finding, "state", "stuck"))
+        return NULL;
     cleanup_free char *text = json_text(finding),
                       *name = pattern_find(text, "failed calling webhook \\\\*\"([\\w.-]+)");
     bool creates_pods = json_get(finding, "refusal") && json_path(object, "spec.template");
-    if (!field_is(finding, "state", "stuck") ||
-        !(name || creates_pods || field_is(finding, "cause", "finalizer,operator")))
+    if (!name && !creates_pods && !field_is(finding, "cause", "finalizer,operator"))
         return NULL;
     const cJSON *configuration, *webhook;
     cJSON *cause = NULL;

@@ -81,7 +81,7 @@ static char *masked(const char *request, const char *quoted, const char *log)
     ck_assert_msg(answer, "not JSON: %s", text);
     cleanup_mask struct mask mask = {0};
     mask_learn(&mask, request, answer);
-    mask_learn_log(&mask, log);
+    free(mask_learn_log(&mask, log));
     mask_answer(&mask, request, answer);
     return json_text(answer);
 }
