@@ -1,3 +1,6 @@
+/* The questions that the diagnosis, the request path and the page all ask about an API object: its
+ * name, owners, annotations and state. The objects are JSON as the API returned it, so any field
+ * may be absent. Nothing here sends a request. */
 #include "flow/client/objects.h"
 #include "common/api/selector.h"
 #include "common/base/timefmt.h"
@@ -15,6 +18,11 @@ const char *namespace_of(const cJSON *object)
 const char *kind_of(const cJSON *object)
 {
     return json_str_or(object, "kind", "");
+}
+
+const char *annotation_of(const cJSON *object, const char *name)
+{
+    return json_map_str(json_path(object, "metadata.annotations"), name);
 }
 
 bool group_is_custom(const char *group)
@@ -40,6 +48,11 @@ bool is_owned_by(const cJSON *object, const cJSON *owner)
 long long revision_of(const cJSON *object)
 {
     return strtoll(json_str_or(object, "metadata.resourceVersion", "0"), NULL, 10);
+}
+
+bool says_runtime_is_down(const cJSON *condition)
+{
+    return strstr(json_str_or(condition, "message", ""), "container runtime is down") != NULL;
 }
 
 bool is_being_deleted(const cJSON *object)

@@ -9,11 +9,13 @@
 const char *name_of(const cJSON *object);
 const char *namespace_of(const cJSON *object);
 const char *kind_of(const cJSON *object);
+const char *annotation_of(const cJSON *object, const char *name); /* NULL if it has none */
 /* Is it an operator's API group? The Gateway API counts as one. */
 bool group_is_custom(const char *group);
 bool is_custom_object(const cJSON *object); /* or a reference with an apiVersion */
 bool is_owned_by(const cJSON *object, const cJSON *owner);
-long long revision_of(const cJSON *object); /* its resourceVersion; 0 for NULL */
+long long revision_of(const cJSON *object);        /* its resourceVersion; 0 for NULL */
+bool says_runtime_is_down(const cJSON *condition); /* of a Node */
 bool is_being_deleted(const cJSON *object);
 bool pod_has_ended(const cJSON *pod);
 /* Is the string at this path one of these, joined by commas? */

@@ -135,3 +135,9 @@ char *url_parameter(const char *query, const char *name)
     }
     return NULL;
 }
+
+bool host_is_localhost(const char *host)
+{
+    const char *dot = strrchr(host, '.');
+    return strcmp(dot ? dot + 1 : host, "localhost") == 0;
+}

@@ -18,3 +18,5 @@ bool url_parse(const char *text, struct url *url, struct error **err);
 void url_clear(struct url *url);
 /* The decoded value of a query parameter, or NULL. The caller frees it. */
 char *url_parameter(const char *query, const char *name);
+/* Browsers and curl take such a name for loopback (RFC 6761), but the C library may not. */
+bool host_is_localhost(const char *host);

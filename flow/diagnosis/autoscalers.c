@@ -45,8 +45,7 @@ void examine_autoscaler(struct inquiry *inquiry, const cJSON *autoscaler)
     const cJSON *active = condition_of(autoscaler, "ScalingActive");
     if (field_is(condition_of(autoscaler, "ScalingLimited"), "reason", "TooManyReplicas"))
         add_note(inquiry, SAY("autoscaler/at-maximum", ARG(autoscaler, name_of(autoscaler))));
-    cJSON_ArrayForEach (
-        pod, inquiry_pods(inquiry, namespace_of(target), json_path(target, "spec.selector")))
+    cJSON_ArrayForEach (pod, inquiry_pods_of(inquiry, target))
         if (!pod_has_ended(pod) && !is_being_deleted(pod) &&
             check_requests_of(inquiry, autoscaler, target, pod))
             return;

@@ -97,8 +97,7 @@ static const cJSON *template_in(const cJSON *revision)
 
 static int64_t number_of(const cJSON *revision)
 {
-    const char *number = json_map_str(json_path(revision, "metadata.annotations"),
-                                      "deployment.kubernetes.io/revision");
+    const char *number = annotation_of(revision, "deployment.kubernetes.io/revision");
     return number
                ? strtoll(number, NULL, 10)
                : json_int(revision, "revision", seconds_at(revision, "metadata.creationTimestamp"));

@@ -114,8 +114,8 @@ static const cJSON *find_controller(struct search *search)
 {
     static const char *const types[] = {"deployments.apps", "statefulsets.apps"};
     cleanup_free char *key = mem_printf("%p %s", (const void *)search->kind, search->name);
-    if (strmap_has(&search->inquiry->backends, key))
-        return strmap_get(&search->inquiry->backends, key);
+    if (strmap_has(&search->inquiry->controllers, key))
+        return strmap_get(&search->inquiry->controllers, key);
     if (search->kind) {
         add_rights(search, inquiry_list(search->inquiry, "clusterrolebindings", NULL, NULL));
         add_rights(search, list_widely(search, "rolebindings", NULL));
@@ -129,7 +129,7 @@ static const cJSON *find_controller(struct search *search)
             most = points > most ? points : most;
         }
     strmap_clear(&search->rights, NULL);
-    strmap_put(&search->inquiry->backends, key, best);
+    strmap_put(&search->inquiry->controllers, key, best);
     return best;
 }
 
@@ -160,8 +160,7 @@ static void add_state(const struct search *search, cJSON *finding, const cJSON *
     const char *holder = json_str_or(lease, "spec.holderIdentity", "");
     bool is_held = false;
     int count = 0;
-    cJSON_ArrayForEach (
-        pod, inquiry_pods(inquiry, namespace_of(workload), json_path(workload, "spec.selector"))) {
+    cJSON_ArrayForEach (pod, inquiry_pods_of(inquiry, workload)) {
         is_held |= text_after(holder, name_of(pod)) != NULL;
         for (spec = count++ < PODS_READ ? first_at(pod, "spec.containers") : NULL; spec;
              spec = spec->next) {

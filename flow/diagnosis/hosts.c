@@ -26,10 +26,9 @@ void advise_on_host(struct inquiry *inquiry, cJSON *finding, const char *host,
 void advise_on_node(struct inquiry *inquiry, cJSON *finding, const char *node,
                     const cJSON *condition)
 {
-    const char *message = json_str_or(condition, "message", "");
-    add_detail(finding, QUOTE(message));
+    add_detail(finding, QUOTE(json_str_or(condition, "message", "")));
     advise_on_host(inquiry, finding, node,
-                   strstr(message, "container runtime is down") ? "containerd" : "kubelet");
+                   says_runtime_is_down(condition) ? "containerd" : "kubelet");
     if (finding)
         json_set_str(finding, "host", node);
 }

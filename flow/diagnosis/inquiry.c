@@ -76,6 +76,7 @@ void inquiry_clear(struct inquiry *inquiry)
     strmap_clear(&inquiry->unreadable, NULL);
     strmap_clear(&inquiry->examined, NULL);
     strmap_clear(&inquiry->backends, NULL);
+    strmap_clear(&inquiry->controllers, NULL);
     strmap_clear(&inquiry->folded, NULL);
     strmap_clear(&inquiry->untested, NULL);
     cJSON_Delete(inquiry->hints);
@@ -210,6 +211,11 @@ const cJSON *inquiry_pods(struct inquiry *inquiry, const char *namespace, const 
     buf_adds(&query, "labelSelector=");
     buf_add_urlencoded(&query, text);
     return inquiry_list(inquiry, "pods", namespace, query.data);
+}
+
+const cJSON *inquiry_pods_of(struct inquiry *inquiry, const cJSON *object)
+{
+    return inquiry_pods(inquiry, namespace_of(object), json_path(object, "spec.selector"));
 }
 
 const cJSON *inquiry_pods_on(struct inquiry *inquiry, const char *node)

@@ -35,7 +35,8 @@ struct inquiry {
     struct strmap unreadable;      /* resources; 1 if forbidden, 0 if a saved file lacks them */
     struct strmap events;          /* by the uid of their object: arrays of references */
     struct strmap examined;        /* by uid: whether something was found */
-    struct strmap backends;        /* for pod_of_service() and find_controller() */
+    struct strmap backends;        /* for pod_of_service() */
+    struct strmap controllers;     /* for find_controller() */
     struct strmap folded;          /* the findings, by what makes them equal */
     struct visit chain[CHAIN_MAX]; /* from the object that was asked about to the one at hand */
     int depth;
@@ -87,6 +88,8 @@ const cJSON *inquiry_list_kind(struct inquiry *inquiry, const struct kind *kind,
 const cJSON *inquiry_custom_objects(struct inquiry *inquiry, const char *namespace);
 /* The pods that a metav1.LabelSelector selects. */
 const cJSON *inquiry_pods(struct inquiry *inquiry, const char *namespace, const cJSON *selector);
+/* The same for the spec.selector of a workload or a PodDisruptionBudget. */
+const cJSON *inquiry_pods_of(struct inquiry *inquiry, const cJSON *object);
 const cJSON *inquiry_pods_on(struct inquiry *inquiry, const char *node);
 /* The collector's steps about an object. */
 const cJSON *inquiry_steps(struct inquiry *inquiry, const struct kind *kind, const char *namespace,

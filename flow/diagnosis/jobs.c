@@ -106,8 +106,7 @@ static void check_completed(struct inquiry *inquiry, const cJSON *job)
     if (inquiry->job_logs_read++ >= LOGS_MAX)
         return;
     const cJSON *pod, *last = NULL;
-    cJSON_ArrayForEach (pod,
-                        inquiry_pods(inquiry, namespace_of(job), json_path(job, "spec.selector")))
+    cJSON_ArrayForEach (pod, inquiry_pods_of(inquiry, job))
         if (field_is(pod, "status.phase", "Succeeded"))
             last = newer(last, pod);
     struct container container = container_in(inquiry, last, first_at(last, "spec.containers"));
@@ -130,7 +129,7 @@ void examine_job(struct inquiry *inquiry, const cJSON *job)
     }
     if (check_suspended(inquiry, job))
         return;
-    const cJSON *pods = inquiry_pods(inquiry, namespace_of(job), json_path(job, "spec.selector"));
+    const cJSON *pods = inquiry_pods_of(inquiry, job);
     const cJSON *pod, *last_failed = NULL;
     int64_t active = pods ? 0 : json_int(job, "status.active", 0), succeeded = 0;
     cJSON_ArrayForEach (pod, pods) {

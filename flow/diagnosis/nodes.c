@@ -5,17 +5,21 @@
 
 enum { RECENT_EVICTION_SECONDS = 120, HISTORIES_MAX = 8 };
 
+/* Without a count of its pods a budget allows nothing, whatever its numbers are. */
+static bool has_counted_pods(const cJSON *budget)
+{
+    return !field_is(condition_of(budget, "DisruptionAllowed"), "reason", "SyncFailed");
+}
+
 static void explain_budget(struct inquiry *inquiry, cJSON *finding, const cJSON *budget)
 {
     if (!finding)
         return;
-    /* Without a count of its pods a budget allows nothing, whatever its numbers are. */
-    bool is_counted = !field_is(condition_of(budget, "DisruptionAllowed"), "reason", "SyncFailed");
+    bool is_counted = has_counted_pods(budget);
     cleanup_json cJSON *owners = cJSON_CreateArray();
     const cJSON *pod;
     cJSON *cause = NULL;
-    cJSON_ArrayForEach (
-        pod, inquiry_pods(inquiry, namespace_of(budget), json_path(budget, "spec.selector"))) {
+    cJSON_ArrayForEach (pod, inquiry_pods_of(inquiry, budget)) {
         const cJSON *owner = top_owner(inquiry, pod);
         phrase_append(owners, SAY("object", ARG(kind, kind_of(owner)), ARG(name, name_of(owner))));
         if (!condition_is(pod, "Ready", "True") && !pod_has_ended(pod) && !cause)
@@ -112,13 +116,12 @@ void examine_budget(struct inquiry *inquiry, const cJSON *budget)
 {
     if (json_int(budget, "status.disruptionsAllowed", 0) > 0)
         return;
-    const cJSON *pod,
-        *pods = inquiry_pods(inquiry, namespace_of(budget), json_path(budget, "spec.selector"));
+    const cJSON *pod, *pods = inquiry_pods_of(inquiry, budget);
     if (pods && !pods->child) {
         add_note(inquiry, SAY("disruption-budget/no-pods"));
         return;
     }
-    bool is_fault = field_is(condition_of(budget, "DisruptionAllowed"), "reason", "SyncFailed");
+    bool is_fault = !has_counted_pods(budget);
     cJSON_ArrayForEach (pod, pods)
         is_fault = is_fault || (!pod_has_ended(pod) && (!condition_is(pod, "Ready", "True") ||
                                                         is_wanted_gone(inquiry, pod)));

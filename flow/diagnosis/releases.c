@@ -5,11 +5,6 @@
 
 enum { PENDING_SECONDS = 60 };
 
-static const char *annotation_of(const cJSON *object, const char *name)
-{
-    return json_map_str(json_path(object, "metadata.annotations"), name);
-}
-
 static bool is_unfinished(const cJSON *release)
 {
     return field_is(release, "metadata.labels.owner", "helm") &&

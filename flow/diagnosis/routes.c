@@ -93,9 +93,8 @@ static void examine_backend(struct inquiry *inquiry, const cJSON *ingress, const
 static bool check_class(struct inquiry *inquiry, const cJSON *ingress, const cJSON **class)
 {
     const cJSON *classes = inquiry_list(inquiry, "ingressclasses.networking.k8s.io", NULL, NULL);
-    const char *name = json_str_or(
-        ingress, "spec.ingressClassName",
-        json_map_str(json_path(ingress, "metadata.annotations"), "kubernetes.io/ingress.class"));
+    const char *name = json_str_or(ingress, "spec.ingressClassName",
+                                   annotation_of(ingress, "kubernetes.io/ingress.class"));
     cleanup_json cJSON *names = names_of(classes);
     *class = name ? find_object(classes, name) : NULL;
     if (!classes || *class || json_path(ingress, "status.loadBalancer.ingress"))

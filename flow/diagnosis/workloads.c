@@ -63,7 +63,7 @@ static const cJSON *pods_of(struct inquiry *inquiry, const cJSON *workload)
 {
     if (field_is(workload, "kind", "ReplicationController"))
         return inquiry_list(inquiry, "pods", namespace_of(workload), NULL);
-    return inquiry_pods(inquiry, namespace_of(workload), json_path(workload, "spec.selector"));
+    return inquiry_pods_of(inquiry, workload);
 }
 
 void follow_own_pods(struct inquiry *inquiry, const cJSON *workload)

@@ -23,9 +23,7 @@ static void enter_service(struct trace *t, const cJSON *service, int port, const
     const char *selects =
         json_map_str(json_path(service, "spec.selector"), INGRESS_CONTROLLER_LABEL);
     if (t->url.http && selects && strcmp(selects, INGRESS_CONTROLLER_NAME) == 0)
-        ingress_follow(
-            t, json_map_str(json_path(service, "metadata.annotations"), "skiff.local/gateway"),
-            port);
+        ingress_follow(t, annotation_of(service, "skiff.local/gateway"), port);
     else
         service_follow(t, service, port, node);
 }

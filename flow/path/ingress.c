@@ -249,8 +249,7 @@ static void follow_location(const struct routes *r, const struct route_match *ma
 static void explain_class(const struct routes *r, const cJSON *ingress)
 {
     cJSON *hop = hop_add(r->trace, "Ingress", "Ingress", ingress);
-    const char *annotation =
-        json_map_str(json_path(ingress, "metadata.annotations"), "kubernetes.io/ingress.class");
+    const char *annotation = annotation_of(ingress, "kubernetes.io/ingress.class");
     const char *name = annotation ? annotation : json_str(ingress, "spec.ingressClassName");
     const char *other = annotation ? NULL : json_str(class_of(r, ingress), "spec.controller");
     if (other && cJSON_GetArraySize(json_path(ingress, "status.loadBalancer.ingress"))) {

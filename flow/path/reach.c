@@ -1,7 +1,6 @@
 #include "flow/path/reach.h"
 #include <errno.h>
 #include <netdb.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -22,13 +21,6 @@ static bool any_has_address(const cJSON *objects, const char *list, const char *
 static bool is_local(const char *ip)
 {
     return text_after(ip, "127.") || same_text(ip, "::1");
-}
-
-/* Browsers and curl take such a name for loopback (RFC 6761), but the C library may not. */
-static bool is_localhost(const char *host)
-{
-    const char *dot = strrchr(host, '.');
-    return same_text(dot ? dot + 1 : host, "localhost");
 }
 
 static bool is_entrance(struct trace *t, const char *ip)
@@ -73,7 +65,7 @@ static cJSON *try_host(void *context)
     struct addrinfo *found = NULL;
     cJSON *result = cJSON_CreateObject();
     /* Without a name, getaddrinfo returns the loopback addresses. */
-    const char *host = is_localhost(t->url.host) ? NULL : t->url.host;
+    const char *host = host_is_localhost(t->url.host) ? NULL : t->url.host;
     if (getaddrinfo(host, port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) != 0)
         return result;
     char ip[NI_MAXHOST] = "";

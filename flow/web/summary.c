@@ -8,6 +8,8 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "flow/client/mask.h"
+#include "flow/client/objects.h"
+#include "flow/client/url.h"
 
 /* The reason for which a container is not running, or NULL. */
 static const char *container_trouble(const cJSON *pod)
@@ -95,8 +97,7 @@ static void summarize_node(cJSON *summary, const cJSON *node)
     json_set_str(summary, "runtime", json_str(node, "status.nodeInfo.containerRuntimeVersion"));
     /* A kubelet reports Ready only if its runtime answers. A node can be NotReady for other
      * reasons. */
-    const char *why = json_str_or(condition_of(node, "Ready"), "message", "");
-    if (condition_is(node, "Ready", "True") || strstr(why, "container runtime is down"))
+    if (condition_is(node, "Ready", "True") || says_runtime_is_down(condition_of(node, "Ready")))
         json_set_bool(summary, "runtimeAlive", condition_is(node, "Ready", "True"));
 }
 
@@ -133,11 +134,11 @@ static void summarize_ingress(cJSON *summary, const cJSON *ingress)
 {
     const cJSON *rule, *path;
     cJSON_ArrayForEach (rule, json_path(ingress, "spec.rules")) {
-        const char *host = json_str_or(rule, "host", "*"), *dot = strrchr(host, '.');
+        const char *host = json_str_or(rule, "host", "*");
         cJSON_ArrayForEach (path, json_path(rule, "http.paths")) {
             if (*host == '*')
                 break;
-            if (same_text(dot ? dot + 1 : host, "localhost"))
+            if (host_is_localhost(host))
                 add_url(summary, host, ":8080", path);
             add_url(summary, host, "", path);
         }
