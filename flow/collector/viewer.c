@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "flow/collector/describe.h"
+#include <assert.h>
 
 #define DETAILS_PATH "/flow/details"
 enum { REVIEWS_BY_NAME_MAX = 200 };
@@ -21,6 +22,7 @@ void viewer_clear(struct viewer *viewer)
 /* Takes the attributes. */
 static bool review(struct viewer *viewer, const char *member, cJSON *attributes)
 {
+    assert(viewer->caller);
     cleanup_json cJSON *owned = attributes;
     cleanup_free char *question = json_text(attributes);
     const struct strmap_entry *known = strmap_find(&viewer->answers, question);

@@ -93,7 +93,9 @@ static void delete_pod(struct collector *collector, const char *pod, bool remove
 
 static bool lists_dns(struct collector *collector)
 {
-    struct viewer viewer = {.authorize = has_right, .userdata = "*"};
+    cleanup_json cJSON *caller = cJSON_CreateObject();
+    json_set_str(caller, "user", "reader");
+    struct viewer viewer = {.caller = caller, .authorize = has_right, .userdata = "*"};
     cleanup_buf struct buf out = {0};
     ck_assert(collector_components(collector, &viewer, &out, NULL));
     viewer_clear(&viewer);
