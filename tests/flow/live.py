@@ -56,6 +56,9 @@ def check(case):
 
 
 def main():
+    # With cgroups v1, each kubectl weighs as much as all pods together. On a busy machine, so many
+    # of them would leave a BestEffort pod too little processor time to start Node.js.
+    os.nice(15)
     results = Results()
     with ThreadPoolExecutor(AT_ONCE) as pool:
         for of_case in pool.map(check, select(sys.argv[1:])):
