@@ -490,6 +490,13 @@ def the_lost_node_becomes_not_ready_and_comes_back(page):
     page.wait_for_text('.host[data-status="up"] header', "^worker-2Ready$")
 
 
+def opens_on(page, problem):
+    """Only the first answer opens the list, and a slow one delays the next, so each attempt loads the page again."""
+    page.driver.get(os.environ["PAGE"])
+    wait_for(lambda: page.texts('#problems-toggle[data-state]:not([data-state="checking"])'))
+    return any(problem in text for text in page.texts(".problem"))
+
+
 @check
 def the_page_opens_on_a_server_that_fails_everyone_and_agrees_with_the_terminal(page):
     program = "http.createServer((_, response) => response.writeHead(502).end()).listen(8080); process.on('SIGTERM', process.exit)"
@@ -509,9 +516,8 @@ def the_page_opens_on_a_server_that_fails_everyone_and_agrees_with_the_terminal(
         messages = wait_for(visit_and_ask, 40)
         assert messages, "the terminal does not see the failed requests"
         with Browser() as visitor:
-            visitor.driver.get(os.environ["PAGE"])
             # Clients keep coming: a single failure just after the pod became ready may not count.
-            wait_for(lambda: visit_and_ask() and any(messages[0] in text for text in visitor.texts(".problem")))
+            wait_for(lambda: visit_and_ask() and opens_on(visitor, messages[0]), 40)
             visitor.wait_for_text("#problems:not([hidden]) .problem", re.escape(messages[0]))
             keep_picture(visitor, "problems")
             visitor.run("[...document.querySelectorAll('.problem')].find((line) => line.textContent.includes(arguments[0])).click()", messages[0])
