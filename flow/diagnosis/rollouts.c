@@ -32,9 +32,7 @@ static const cJSON *find_old_pod(struct inquiry *inquiry, const cJSON *deploymen
                                  const cJSON *waiting)
 {
     static const char hash[] = "metadata.labels.pod-template-hash";
-    const cJSON *pod, *old = NULL,
-                      *pods = inquiry_pods(inquiry, namespace_of(deployment),
-                                           json_path(deployment, "spec.selector"));
+    const cJSON *pod, *old = NULL, *pods = inquiry_pods_of(inquiry, deployment);
     cJSON_ArrayForEach (pod, pods) {
         if (json_equal_at(pod, waiting, hash) || !json_str(pod, "spec.nodeName") ||
             pod_has_ended(pod))

@@ -122,9 +122,7 @@ static bool check_bundled_controller(struct inquiry *inquiry, const cJSON *ingre
 {
     const cJSON *deployment =
         inquiry_get(inquiry, "deployments.apps", "ingress-nginx", "ingress-nginx-controller", NULL);
-    const cJSON *pods =
-                    inquiry_pods(inquiry, "ingress-nginx", json_path(deployment, "spec.selector")),
-                *pod;
+    const cJSON *pods = inquiry_pods_of(inquiry, deployment), *pod;
     int ready = 0;
     cJSON_ArrayForEach (pod, pods)
         ready += condition_is(pod, "Ready", "True") && !is_being_deleted(pod);
