@@ -1,6 +1,7 @@
 #include "flow/path/reach.h"
 #include <errno.h>
 #include <netdb.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
