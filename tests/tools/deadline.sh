@@ -17,15 +17,20 @@ end_session() {
 }
 
 # watch_suite PID LOG SECONDS: ends the suite when it has printed nothing for that long, or at its deadline, and says why in LOG.late.
+# While the file $SUITE_YIELDS exists, the suite gets only the processor time that others leave, so it may last as long as the whole run.
+# Its time then starts again whenever another suite adds its line to the results beside LOG.
 watch_suite() {
-    local began=$SECONDS changed=$SECONDS size last_size=0 reason=''
-    # A suite that yields the processors to the others lasts almost as long as the whole run.
+    local began=$SECONDS changed=$SECONDS size last_size=0 results last_results=0 reason=''
     local deadline=${TEST_DEADLINE:-$(($3 > 675 * PATIENCE ? $3 : 675 * PATIENCE))}
     while [ -z "$reason" ]; do
         sleep 3
         kill -0 "$1" 2>/dev/null || return 0
         size=$(stat -c %s "$2")
         [ "$size" = "$last_size" ] || changed=$SECONDS last_size=$size
+        if [ -e "$SUITE_YIELDS" ]; then
+            results=$(stat -c %s "${2%/*}/results")
+            [ "$results" = "$last_results" ] || began=$SECONDS changed=$SECONDS last_results=$results
+        fi
         ((SECONDS - changed < $3)) || reason="it printed nothing for $3 s"
         ((SECONDS - began < deadline)) || reason="it did not finish in $deadline s"
     done
@@ -44,10 +49,11 @@ watch_suite() {
 # would keep a pipe open. With LIVE=1, the file is shown as it grows.
 run_with_deadline() {
     local log=$2 status watcher viewer=''
-    local -x SUITE_WAITS_FOR
+    local -x SUITE_WAITS_FOR SUITE_YIELDS
     SUITE_WAITS_FOR=$(realpath "$log").waiting
+    SUITE_YIELDS=$(realpath "$log").yields
     : >"$log"
-    rm -f "$log.late"
+    rm -f "$log.late" "$SUITE_YIELDS"
     setsid "${@:3}" </dev/null >>"$log" 2>&1 &
     suite_pid=$!
     watch_suite "$suite_pid" "$log" $(((300 + 3 * $(usual_seconds "$1")) * PATIENCE / 4)) &>/dev/null &
@@ -68,6 +74,6 @@ run_with_deadline() {
         [ -z "${LIVE:-}" ] || cat "$log.late"
         status=124
     fi
-    rm -f "$log.late" "$SUITE_WAITS_FOR"
+    rm -f "$log.late" "$SUITE_WAITS_FOR" "$SUITE_YIELDS"
     return "$status"
 }

@@ -37,4 +37,22 @@ check_output "or the condition" 'waiting for: a pod becomes ready: test -e /no/s
 check_output "a suite that leaves a process behind passes" '^leaves 1 0 ' cat "$work/leaves/results"
 check_output "and its output is shown" '^1 passed, 0 failed' cat "$work/leaves/output"
 check_lacks "no process of these suites is left" '^sleep 700' ps -eo args=
+
+# Prints the minutes after which a silent suite is ended if it may be silent for ten, while other suites end in the first hour.
+# The clock is simulated, and advances by five minutes each time that the watcher sleeps.
+minutes_until_ended() (
+    . tests/tools/deadline.sh
+    minutes=0 SECONDS=0
+    sleep() {
+        minutes=$((minutes + 5)) SECONDS=$((SECONDS + 300))
+        ((minutes > 60)) || echo "another 1 0 1" >>"$work/results"
+    }
+    end_session() { echo "$minutes"; }
+    touch "$work/silent.log" "$work/results"
+    TEST_DEADLINE='' SUITE_YIELDS=$1 SUITE_WAITS_FOR='' watch_suite $$ "$work/silent.log" 599
+)
+check_equal "other suites do not prolong a suite's time" 10 "$(minutes_until_ended "$work/no-such-file")"
+check_equal "unless it yields the processors to them" 70 "$(touch "$work/yields" && minutes_until_ended "$work/yields")"
+check "a command that runs behind the others says so" env SUITE_YIELDS="$work/behind" BEHIND=1 tests/tools/apart test -e "$work/behind"
+check "until it ends" test ! -e "$work/behind"
 finish
