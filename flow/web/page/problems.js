@@ -8,8 +8,10 @@ import { counted } from './format.js';
 import { change, keyOf, objectsOf, setTarget, state } from './state.js';
 
 const PAUSE_MS = 5000;
-/** Examining a large cluster takes at most about a tenth of the time. */
+/** Examining a large cluster takes about a tenth of the time. */
 const REST_FACTOR = 10;
+/** One late or lost answer must not leave an outdated list on the page for minutes. */
+const MAX_REST_MS = 30000;
 
 /** The chosen object is examined more often, so its problem may be known before the list has it. */
 const stuckFindings = () =>
@@ -22,7 +24,7 @@ async function loadProblems() {
   const answer = await ask('problems', {}, () => change({ problems: { ...state.problems, slow: true } }));
   change({ problems: merged(state.problems, answer) });
   if (answer.value) change({ showsProblems: state.showsProblems ?? stuckFindings().length > 0 });
-  await sleep(REST_FACTOR * (performance.now() - began));
+  await sleep(Math.min(REST_FACTOR * (performance.now() - began), MAX_REST_MS));
 }
 
 /**

@@ -539,8 +539,10 @@ def a_slow_answer_does_not_look_like_health(page):
         for tab, words in ("path", "Checking"), ("logs", "Reading"), ("timeline", "Loading"):
             page.click(f"#{tab}-tab")
             page.wait_for_text(f"#{tab}", words)
+        # To the page, the answer takes an hour. It must still ask again soon.
+        page.run("const now = performance.now.bind(performance); performance.now = () => now() + 3600e3")
         page.hold()
-        page.wait_for_text("#problems-toggle", r"^(No|\d+) problem")
+        page.wait_for_text("#problems-toggle", r"^(No|\d+) problem", 60)
         page.wait_for_text("#diagnosis", "^Nothing stuck")
         page.hold("problems", "diagnosis")
         page.wait_for_text("#problems-toggle", "[Cc]hecking", 60)
