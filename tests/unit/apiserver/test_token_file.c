@@ -53,11 +53,11 @@ END_TEST
 
 START_TEST(test_refusals)
 {
-    static const char *const bad[] = {"t1\n", ",user,1\n", "\"\n", "t1,\n"};
+    static const char *const bad[] = {"my-token\n", ",user,1\n", "\"\n", "my-token,\n"};
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
         cleanup_error struct error *err = NULL;
         ck_assert_msg(!load(bad[i], &err), "%s", bad[i]);
-        ck_assert_ptr_null(strstr(error_message(err), "t1"));
+        ck_assert_ptr_null(strstr(error_message(err), "my-token"));
     }
     ck_assert(load("", NULL));
     ck_assert(!token_file_load("/nonexistent", NULL));
