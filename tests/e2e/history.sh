@@ -22,8 +22,15 @@ tells "its creation is one chain" '3 of 3 pods ready.*apiserver +Deployment web 
 'controller-manager +ReplicaSet web-\w+ created +\[queued.*Pod web-[-a-z0-9]+ created \(and 2 more\).*scheduler +bound to worker-. \(score.*'\
 'kubelet worker-. +.*sandbox [0-9.]+ m?s.*container web started.*ready.*kube-proxy +Service web: rules in place on [1-5] of 5 nodes' deployment/web
 # A node that applies the changes of several pods at once is counted below only one of them.
-programmed_nodes() { flow service/web -o json | jq '[.history.steps[] | select(.component == "kube-proxy") | .host] | unique | length'; }
-comes_to "and reaches every node" '^5$' programmed_nodes
+# A busy machine may lose steps, but the history must then name the node.
+programmed_nodes() {
+    flow service/web -o json | jq -r '.history | [(.steps[] | select(.component == "kube-proxy") | .host),
+        (.gaps[].message | capture("^kube-proxy on (?<host>\\S+) could not deliver").host)] | unique | join(" ")'
+}
+comes_to "and reaches every node" '^cp-1 cp-2 cp-3 worker-1 worker-2$' programmed_nodes || {
+    flow service/web -o json | jq -c .history.gaps
+    k get --raw /flow/v1/components
+}
 check "of few lines" test "$(wc -l <"$work/output")" -le 22
 check_lacks "which is complete" 'incomplete' cat "$work/output"
 check_output "kubectl finds the plugin" 'Deployment web created' kubectl flow deploy web -n "$NS"
