@@ -3,7 +3,7 @@
 . "$(dirname "$0")/../tools/cluster.sh"
 export PATH=$PWD/build/tools:$PATH
 work=$(mktemp -d)
-test_namespace history
+test_namespace "history-$(date +%s)" # the collectors remember the objects of an earlier run
 collector=$PWD/build/cluster/hosts/cp-2/service/flow
 trap 'on cp-2 sv up "$collector"; k delete ns "$NS" --wait=false >/dev/null 2>&1; rm -rf "$work"' EXIT
 
@@ -147,7 +147,7 @@ check_fails "a wrong token" 'Unauthorized' merged --token=wrong
 check_output "--kubeconfig overrides KUBECONFIG" 'created by kubernetes-admin' merged --kubeconfig "$KUBECONFIG" -n "$NS"
 check_fails "--as" 'User "nobody" cannot get' flow deploy/web --as nobody
 check_fails "an unknown kind" 'resource type "deploymint"' flow deploymint/web
-check_fails "an unknown object" 'Deployment other does not exist in the namespace history' flow deploy/other
+check_fails "an unknown object" "Deployment other does not exist in the namespace $NS" flow deploy/other
 check_fails "an unknown flag" 'unknown flag: --wach' flow deploy/web --wach
 
 echo "== deletion and collectors"
