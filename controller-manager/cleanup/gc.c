@@ -51,7 +51,7 @@ struct gc {
 struct item {
     const char *api_version, *kind; /* interned: live as long as the graph */
     char *ns, *name, *uid;
-    bool is_virtual, being_deleted, deleting_dependents, has_dependents, dependents_wait;
+    bool is_virtual, is_unwatched, being_deleted, deleting_dependents, has_dependents, dependents_wait;
 };
 
 static void item_clear(struct item *i)
@@ -73,6 +73,7 @@ static bool item_of(struct gc *gc, const char *uid, struct item *out)
                              .name = mem_strdup(n->name),
                              .uid = mem_strdup(n->uid),
                              .is_virtual = n->is_virtual,
+                             .is_unwatched = n->is_unwatched,
                              .being_deleted = n->being_deleted,
                              .deleting_dependents = n->deleting_dependents,
                              .has_dependents = n->dependents != NULL};
@@ -326,7 +327,7 @@ static bool reconcile_deletion(struct controller *c, const char *key, struct err
     if (!wait_synced(gc))
         return true;
     cleanup_item struct item item = {0};
-    if (!item_of(gc, uid, &item) || (only_virtual && !item.is_virtual))
+    if (!item_of(gc, uid, &item) || (only_virtual && !item.is_virtual) || (verifies && !item.is_unwatched))
         return true;
     if (item.being_deleted && !item.deleting_dependents && !verifies)
         return true;
@@ -345,9 +346,7 @@ static bool reconcile_deletion(struct controller *c, const char *key, struct err
         pthread_mutex_unlock(&gc->lock);
         return true;
     }
-    if (verifies)
-        return true;
-    if (item.is_virtual)
+    if (item.is_virtual || verifies)
         return false; /* it exists; its own event is on the way */
     if (item.deleting_dependents)
         return process_waiting_owner(gc, &item, err);
@@ -534,12 +533,19 @@ static void monitor_free(struct monitor *m)
     free(m->resource);
 }
 
-/* The monitor that takes over reports no deletion that happened in between. */
+/* A monitor that takes over reports no deletion that happened before its first list. So each object
+ * is asked for until that monitor reports it, or it is gone. */
 static void verify_objects(struct gc *gc, const struct monitor *m)
 {
     cleanup_objects struct kube_object_list objects = {0};
+    informer_join(m->informer);
     informer_list(m->informer, &objects);
     for (size_t i = 0; i < objects.count; i++) {
+        pthread_mutex_lock(&gc->lock);
+        struct gc_node *n = gc_graph_node(&gc->graph, objects.items[i]->uid);
+        if (n)
+            n->is_unwatched = true;
+        pthread_mutex_unlock(&gc->lock);
         cleanup_free char *key = mem_printf(VERIFY_PREFIX "%s", objects.items[i]->uid);
         workqueue_add_after(gc->deletions->queue, key, UNSERVED_RESYNC_MS);
     }
@@ -550,12 +556,10 @@ static void drop_monitors(struct gc *gc, const struct api_resources *served)
 {
     for (size_t i = 0; i < gc->monitor_count;) {
         const struct monitor *m = &gc->monitors[i];
-        bool still = false, continues = false;
-        for (size_t n = 0; n < served->count && !still; n++) {
-            bool same = same_resource(m->api_version, m->resource, &served->items[n]);
-            continues |= same;
-            still = same && strcmp(served->items[n].api_version, m->api_version) == 0;
-        }
+        bool still = false;
+        for (size_t n = 0; n < served->count && !still; n++)
+            still = same_resource(m->api_version, m->resource, &served->items[n]) &&
+                    strcmp(served->items[n].api_version, m->api_version) == 0;
         if (still && informer_served(gc->monitors[i].informer)) {
             i++;
             continue;
@@ -564,8 +568,7 @@ static void drop_monitors(struct gc *gc, const struct api_resources *served)
         struct monitor gone = gc->monitors[i];
         gc->monitors[i] = gc->monitors[--gc->monitor_count];
         pthread_mutex_unlock(&gc->lock);
-        if (continues)
-            verify_objects(gc, &gone);
+        verify_objects(gc, &gone);
         monitor_free(&gone);
     }
 }

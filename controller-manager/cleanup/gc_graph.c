@@ -111,12 +111,16 @@ enum gc_absence gc_graph_owner_known_absent(const struct gc_graph *g, const char
 
 /* --- edges --- */
 
-static bool is_same_reference(const struct gc_owner *o, const cJSON *ref)
+static bool has_same_coordinates(const struct gc_owner *o, const cJSON *ref)
 {
     return !strcmp(o->name, json_str_or(ref, "name", "")) &&
            !strcmp(o->kind, json_str_or(ref, "kind", "")) &&
-           !strcmp(o->api_version, json_str_or(ref, "apiVersion", "")) &&
-           o->blocks == json_bool(ref, "blockOwnerDeletion", false);
+           !strcmp(o->api_version, json_str_or(ref, "apiVersion", ""));
+}
+
+static bool is_same_reference(const struct gc_owner *o, const cJSON *ref)
+{
+    return has_same_coordinates(o, ref) && o->blocks == json_bool(ref, "blockOwnerDeletion", false);
 }
 
 /* sibling: an edge to the same owner, or NULL. */
@@ -205,11 +209,25 @@ static void wake_unblocked_owner(struct gc_graph *g, const char *owner_uid)
     enqueue_node(g, owner, GC_LOOK_DELETE);
 }
 
+/* A reference to an owner that no informer knows has changed, for example to a version that is
+ * served. The owner is looked for at the new coordinates. It is NULL if its node was removed. */
+static void follow_reference(struct gc_graph *g, const struct gc_edge *e, struct gc_node *owner)
+{
+    const struct gc_owner *o = e->reference;
+    if (owner) {
+        set_coordinates(g, owner, o->api_version, o->kind, e->dependent->ns, o->name);
+        enqueue_node(g, owner, GC_LOOK_VIRTUAL);
+    }
+    enqueue_node(g, e->dependent, GC_LOOK_DELETE);
+}
+
 static void update_edge(struct gc_graph *g, struct gc_edge *e, const cJSON *ref)
 {
     struct gc_owner *old = e->reference;
     e->reference = share_reference(g, ref, e);
     struct gc_node *owner = gc_graph_node(g, old->uid);
+    if ((!owner || owner->is_virtual) && !has_same_coordinates(old, ref))
+        follow_reference(g, e, owner);
     if (owner && owner->deleting_dependents && !old->blocks && e->reference->blocks)
         owner->has_late_dependents = true;
     if (old->blocks && !e->reference->blocks)
@@ -291,6 +309,7 @@ void gc_graph_observe(struct gc_graph *g, const cJSON *old, const cJSON *object)
         for (const struct gc_edge *e = n->dependents; e; e = e->next)
             check_coordinates(g, e, n);
     }
+    n->is_unwatched = false;
     replace_owners(g, n, object);
     note_transitions(g, n, old, object);
 }

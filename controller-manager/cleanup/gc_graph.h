@@ -35,6 +35,7 @@ struct gc_node {
     const char *name, *uid;
     struct gc_edge *owners, *dependents;
     bool is_virtual;
+    bool is_unwatched;        /* its informer has ended, and no other one has reported it yet */
     bool being_deleted;       /* has a deletionTimestamp */
     bool deleting_dependents; /* ... and waits for its dependents to go first */
     bool has_late_dependents; /* ... some of which came after that, and have not been queued */

@@ -5,6 +5,8 @@
 
 #define MAPS     "v1/configmaps"
 #define RELICS   "museum.example/v1/relics"
+#define ART_V1   "museum.example/v1/paintings"
+#define ART_V2   "museum.example/v2/paintings"
 #define JOBS     "batch/v1/jobs"
 #define DAEMONS  "apps/v1/daemonsets"
 #define SETS     "apps/v1/replicasets"
@@ -62,6 +64,55 @@ START_TEST(an_owner_in_an_unserved_version_is_not_gone)
     fake_consistently(is_alive(c, MAPS, "x/child"));
     fake_delete(c->api, RELICS, "x", "r");
     cluster_unserved = NULL;
+    fake_eventually(!exists(c, MAPS, "x/child"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(an_unseen_owner_is_followed_to_the_new_version_of_its_reference)
+{
+    bool is_deleted_first = _i == 0;
+    struct cluster *c = begin("garbage-collector-controller");
+    wait_for_collector(c);
+    cluster_unserved = "/apis/museum.example/v0/";
+    fake_lag(c->api, RELICS);
+    add(c, RELICS, "x/r", "{'kind':'Relic'}");
+    cleanup_free char *uid = field_of(c, RELICS, "x/r", "metadata.uid");
+    add(c, MAPS, "x/child",
+        "{'kind':'ConfigMap','metadata':{" OWNED_BY("museum.example/v0", "Relic", "r") "}}", uid);
+    if (is_deleted_first)
+        fake_delete(c->api, RELICS, "x", "r");
+    fake_consistently(is_alive(c, MAPS, "x/child"));
+    change(c, MAPS, "x/child", "{'metadata':{" OWNED_BY("museum.example/v1", "Relic", "r") "}}",
+           uid);
+    if (!is_deleted_first) {
+        fake_consistently(is_alive(c, MAPS, "x/child"));
+        fake_delete(c->api, RELICS, "x", "r");
+    }
+    fake_eventually(!exists(c, MAPS, "x/child"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(a_deletion_before_the_first_list_of_a_new_version_is_noticed)
+{
+    struct cluster *c = cluster_new();
+    add(c, ART_V2, "x/p", "{'apiVersion':'museum.example/v2','kind':'Painting'}");
+    add(c, ART_V1, "x/p", "{'apiVersion':'museum.example/v1','kind':'Painting'}");
+    cleanup_free char *uid = field_of(c, ART_V2, "x/p", "metadata.uid");
+    change(c, ART_V1, "x/p", "{'metadata':{'uid':'%s'}}", uid);
+    start(c, "garbage-collector-controller", 50);
+    wait_for_collector(c);
+    add(c, MAPS, "x/child",
+        "{'kind':'ConfigMap','metadata':{" OWNED_BY("museum.example/v1", "Painting", "p") "}}",
+        uid);
+    cluster_failing = "GET /apis/museum.example/v1/paintings$";
+    cluster_unserved = "/apis/museum.example/v2";
+    fake_eventually(cluster_failures > 0);
+    time_sleep_ms(1500); /* The collector finds the owner alive meanwhile. */
+    ck_assert(is_alive(c, MAPS, "x/child"));
+    fake_delete(c->api, ART_V1, "x", "p");
+    cluster_failing = NULL;
     fake_eventually(!exists(c, MAPS, "x/child"));
     cluster_free(c);
 }
@@ -328,6 +379,8 @@ int main(void)
     TCase *t = tcase_create("stale caches");
     tcase_set_timeout(t, 60);
     tcase_add_test(t, an_owner_in_an_unserved_version_is_not_gone);
+    tcase_add_loop_test(t, an_unseen_owner_is_followed_to_the_new_version_of_its_reference, 0, 2);
+    tcase_add_test(t, a_deletion_before_the_first_list_of_a_new_version_is_noticed);
     tcase_add_test(t, a_new_kind_is_collected_while_another_group_is_down);
     tcase_add_test(t, a_dependent_that_is_seen_late_is_still_orphaned);
     tcase_add_test(t, a_deletion_that_only_a_watch_reports_is_checked);
