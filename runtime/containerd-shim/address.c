@@ -3,12 +3,11 @@
 #include "common/base/mem.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-
-#define FOLDER "/run/containerd/s"
 
 /* FNV-1a with 128 bits: http://www.isthe.com/chongo/tech/comp/fnv/. Ids are too long for a socket's
  * path, and random. */
@@ -21,13 +20,14 @@ static unsigned __int128 hash(unsigned __int128 h, const char *s)
     return h;
 }
 
-void address_of(const char *containerd, const char *namespace, const char *group,
-                char address[ADDRESS_SIZE])
+char *address_of(const char *directory, const char *containerd, const char *namespace,
+                 const char *group)
 {
     unsigned __int128 h = ((unsigned __int128)0x6c62272e07bb0142 << 64) + 0x62b821756295c58d;
     h = hash(hash(hash(h, containerd), namespace), group);
-    snprintf(address, ADDRESS_SIZE, ADDRESS_SCHEME FOLDER "/%016llx%016llx",
-             (unsigned long long)(h >> 64), (unsigned long long)h);
+    return mem_printf(ADDRESS_SCHEME "%s/%016llx%016llx",
+                      directory ? directory : "/run/containerd/s", (unsigned long long)(h >> 64),
+                      (unsigned long long)h);
 }
 
 static bool set_path(struct sockaddr_un *at, const char *address)
@@ -58,11 +58,15 @@ static bool bind_to(int fd, const struct sockaddr_un *at)
 int address_listen(const char *address, struct error **err)
 {
     struct sockaddr_un at;
-    set_path(&at, address);
+    if (!set_path(&at, address)) {
+        error_set_errno(err, ENAMETOOLONG, "listen on %s", address);
+        return -1;
+    }
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     bool bound = fd >= 0 && bind_to(fd, &at);
     if (!bound && errno == ENOENT) {
-        make_directories(FOLDER, 0700, NULL);
+        cleanup_free char *directory = mem_strdup(at.sun_path);
+        make_directories(dirname(directory), 0700, NULL);
         bound = bind_to(fd, &at);
     }
     if (!bound && errno == EADDRINUSE) {

@@ -5,12 +5,12 @@
 #include <stddef.h>
 #include "common/base/error.h"
 
-enum { ADDRESS_SIZE = 80 };
 #define ADDRESS_SCHEME "unix://"
 
-/* group: the pod. */
-void address_of(const char *containerd, const char *namespace, const char *group,
-                char address[ADDRESS_SIZE]);
+/* directory: for the sockets, or NULL for containerd's default. group: the pod. The caller frees
+ * the result. */
+char *address_of(const char *directory, const char *containerd, const char *namespace,
+                 const char *group);
 /* A listening socket; -1 without an error when a shim listens there. */
 int address_listen(const char *address, struct error **err);
 /* Removes its socket when no shim listens there. */

@@ -3,24 +3,9 @@
 #include "common/program/component.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
-#include "runtime/containerd-shim/messages.pb-c.h"
+#include "runtime/containerd-shim/bootstrap.h"
 #include "runtime/containerd-shim/runtime.h"
 #include "runtime/containerd-shim/ttrpc.h"
-#include <errno.h>
-
-/* All that can be read, up to a limit; false when there is more or reading fails. */
-static bool read_all(int fd, struct buf *out)
-{
-    enum { LONGEST = 1 << 20, STEP = 4096 };
-    while (out->len < LONGEST) {
-        buf_reserve(out, STEP);
-        ssize_t n = read(fd, out->data + out->len, STEP);
-        if (n <= 0)
-            return n == 0;
-        out->len += (size_t)n;
-    }
-    return false;
-}
 
 /* What `PROGRAM features` prints, JSON of the runtime specification; false when it has no such
  * command. */
@@ -39,7 +24,7 @@ int info_print(void)
 {
     cleanup_buf struct buf given = {0}, features = {0}, answer = {0};
     Shim__AnyValue *options =
-        read_all(STDIN_FILENO, &given)
+        bootstrap_read_input(&given)
             ? shim__any_value__unpack(NULL, given.len, (const uint8_t *)buf_str(&given))
             : NULL;
     if (!options) {

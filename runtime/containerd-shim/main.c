@@ -1,6 +1,7 @@
 /* containerd-shim: what stands between containerd and the containers of one pod.
  *   containerd-shim -namespace NS -address SOCKET -publish-binary PROGRAM -id ID start
- *     (in a bundle) starts the pod's shim unless it runs, and prints where it listens
+ *     (in a bundle) starts the pod's shim unless it runs, and prints where it listens;
+ *     parameters on the standard input replace the flags (bootstrap.h)
  *   ... -bundle DIR delete      removes what a killed shim has left of a container
  *   -info                       tells containerd 2 what the runtime can do
  *   -v                          prints the version */
@@ -9,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/linux/child.h"
 #include "runtime/containerd-shim/address.h"
+#include "runtime/containerd-shim/bootstrap.h"
 #include "runtime/containerd-shim/bundle.h"
 #include "runtime/containerd-shim/environment.h"
 #include "runtime/containerd-shim/events.h"
@@ -30,7 +32,9 @@
 
 struct flags {
     const char *namespace, *address, *id, *bundle;
-    const char *events; /* containerd's socket for these */
+    const char *events;  /* containerd's socket for these */
+    const char *sockets; /* the directory for ours; NULL: the default */
+    bool bootstrap;      /* containerd expects a BootstrapResult */
 };
 
 static void stop(void)
@@ -81,19 +85,29 @@ static void serve(const struct flags *flags, int listening, const char *address)
     unlink(address + strlen(ADDRESS_SCHEME));
 }
 
+static int print_address(const struct flags *flags, const char *address)
+{
+    cleanup_buf struct buf answer = {0};
+    if (flags->bootstrap)
+        bootstrap_add_result(&answer, address);
+    else
+        buf_adds(&answer, address);
+    return fwrite(answer.data, 1, answer.len, stdout) == answer.len ? 0 : 1;
+}
+
 static int start(const struct flags *flags)
 {
     cleanup_error struct error *err = NULL;
     struct bundle bundle;
-    char address[ADDRESS_SIZE] = "";
+    cleanup_free char *address = NULL;
     int listening = -1;
     if (bundle_read(&bundle, ".", &err)) {
-        address_of(flags->address, flags->namespace, bundle.group ? bundle.group : flags->id,
-                   address);
+        address = address_of(flags->sockets, flags->address, flags->namespace,
+                             bundle.group ? bundle.group : flags->id);
         bundle_free(&bundle);
         listening = address_listen(address, &err);
     }
-    if (!err && address_write(".", address, &err)) {
+    if (address && !err && address_write(".", address, &err)) {
         /* The shim is this very process' child, without another program's start; what the
          * configuration took is given back before. */
         mem_release_heap();
@@ -102,14 +116,49 @@ static int start(const struct flags *flags)
             serve(flags, listening, address);
             return 0;
         }
-        if (pid > 0) {
-            printf("%s", address);
-            return 0;
-        }
+        if (pid > 0)
+            return print_address(flags, address);
         error_set_errno(&err, errno, "fork");
     }
     fprintf(stderr, "containerd-shim: %s\n", error_message(err));
     return 1;
+}
+
+/* Replaces the flags by the parameters on the standard input, if it has any. They then point into
+ * the result, which the caller frees. */
+static Shim__BootstrapParams *read_parameters(struct flags *flags)
+{
+    cleanup_buf struct buf input = {0};
+    if (isatty(STDIN_FILENO) || !bootstrap_read_input(&input))
+        return NULL;
+    Shim__BootstrapParams *params = bootstrap_parse(input.data, input.len);
+    if (!params)
+        return NULL;
+    *flags = (struct flags){.namespace = params->namespace_,
+                            .address = params->grpc_address,
+                            .id = params->instance_id,
+                            .events = params->ttrpc_address,
+                            .sockets = *params->socket_dir ? params->socket_dir : NULL,
+                            .bootstrap = true};
+    if (params->log_level < 0)
+        log_verbosity = 2;
+    return params;
+}
+
+static int print_usage(void)
+{
+    fprintf(stderr,
+            "containerd-shim is started by containerd: -namespace NS -address SOCKET -id ID "
+            "start|delete\n");
+    return 2;
+}
+
+static int run_start(struct flags flags)
+{
+    Shim__BootstrapParams *params = read_parameters(&flags);
+    int status = flags.namespace && flags.id && flags.address ? start(&flags) : print_usage();
+    shim__bootstrap_params__free_unpacked(params, NULL);
+    return status;
 }
 
 static void run_delete(const struct runtime *r, const char *id)
@@ -197,12 +246,9 @@ int main(int argc, char **argv)
     if (info)
         return info_print();
     const char *action = optind < argc ? argv[optind] : "";
-    if (flags.namespace && flags.id && flags.address && strcmp(action, "start") == 0)
-        return start(&flags);
+    if (strcmp(action, "start") == 0)
+        return run_start(flags);
     if (flags.namespace && flags.id && strcmp(action, "delete") == 0)
         return clean_up(&flags);
-    fprintf(stderr,
-            "containerd-shim is started by containerd: -namespace NS -address SOCKET -id ID "
-            "start|delete\n");
-    return 2;
+    return print_usage();
 }

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <string.h>
 #include "common/base/mem.h"
-#include "runtime/containerd-shim/messages.pb-c.h"
+#include "runtime/containerd-shim/bootstrap.h"
 #include "runtime/containerd-shim/metrics.h"
 #include "runtime/containerd-shim/metrics_v2.pb-c.h"
 #include "runtime/containerd-shim/rootfs.h"
@@ -56,6 +56,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     /* Without frames around them, too: mutations get further that way. */
     read_frame(&(struct ttrpc_frame){.data = data, .len = size});
+
+    shim__bootstrap_params__free_unpacked(bootstrap_parse(data, size), NULL);
 
     cleanup_free char *text = mem_strndup((const char *)data, size);
     MetricsV2__Memory memory = METRICS_V2__MEMORY__INIT;

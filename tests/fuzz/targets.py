@@ -38,7 +38,7 @@ PARSERS = EXPOSED | {
     "cel_regex": "common/cel/regex*.c",
     "common_cron": "common/api/cron.c common/base/time_zone.c",
     "common_yaml": "common/json/yaml*.c",
-    "containerd-shim_ttrpc": "runtime/containerd-shim/ttrpc.c:ttrpc_parse runtime/containerd-shim/metrics.c:metrics_parse runtime/containerd-shim/rootfs.c:rootfs_shorten",
+    "containerd-shim_ttrpc": "runtime/containerd-shim/ttrpc.c:ttrpc_parse runtime/containerd-shim/bootstrap.c:bootstrap_parse runtime/containerd-shim/metrics.c:metrics_parse runtime/containerd-shim/rootfs.c:rootfs_shorten",
     "dns_corefile": "addons/dns/corefile/*.c addons/dns/plugins/*.c",
     "etcd-lite_backup": "etcd-lite/disk/bolt_read.c etcd-lite/member/restore.c:on_meta,on_key,on_lease,on_auth,is_kept,load_records,restore_read",
     "etcd-lite_entry": "etcd-lite/wire/entry.c etcd-lite/kv/apply.c",

@@ -74,24 +74,34 @@ END_TEST
 
 START_TEST(a_pod_has_one_address)
 {
-    char a[ADDRESS_SIZE], b[ADDRESS_SIZE];
-    address_of("/run/containerd/containerd.sock", "k8s.io", "pod", a);
-    address_of("/run/containerd/containerd.sock", "k8s.io", "pod", b);
-    ck_assert_str_eq(a, b);
-    address_of("/run/containerd/containerd.sock", "k8s.i", "opod", b);
-    ck_assert_str_ne(a, b);
-    ck_assert_uint_lt(strlen(a), 107);
+    cleanup_free char *first = address_of(NULL, "/run/containerd/containerd.sock", "k8s.io", "pod");
+    cleanup_free char *same =
+        address_of("/run/containerd/s", "/run/containerd/containerd.sock", "k8s.io", "pod");
+    cleanup_free char *other = address_of(NULL, "/run/containerd/containerd.sock", "k8s.i", "opod");
+    ck_assert_str_eq(first, same);
+    ck_assert_str_ne(first, other);
+    ck_assert_uint_lt(strlen(first), 107);
+}
+END_TEST
+
+START_TEST(a_socket_directory_that_is_too_long_is_refused)
+{
+    cleanup_free char *directory = mem_printf("/tmp/%080d", 0);
+    cleanup_free char *address = address_of(directory, "containerd", "k8s.io", "pod");
+    cleanup_error struct error *err = NULL;
+    ck_assert_int_eq(address_listen(address, &err), -1);
+    ck_assert_ptr_nonnull(strstr(error_message(err), "too long"));
 }
 END_TEST
 
 /* CVE-2020-15257: a pod on the host's network could reach an abstract socket. */
 START_TEST(the_socket_is_a_file_for_its_owner_only)
 {
-    char dir[] = "/tmp/skiff-shim-XXXXXX", address[ADDRESS_SIZE];
-    address_of("/run/containerd/containerd.sock", "k8s.io", "pod", address);
-    ck_assert_ptr_eq(strstr(address, "unix:///run/containerd/s/"), address);
+    char dir[] = "/tmp/skiff-shim-XXXXXX";
+    cleanup_free char *usual = address_of(NULL, "containerd", "k8s.io", "pod");
+    ck_assert_ptr_eq(strstr(usual, "unix:///run/containerd/s/"), usual);
     ck_assert_ptr_nonnull(mkdtemp(dir));
-    snprintf(address, sizeof address, ADDRESS_SCHEME "%s/socket", dir);
+    cleanup_free char *address = address_of(dir, "containerd", "k8s.io", "pod");
     umask(0);
     ck_assert_int_eq(close(address_listen(address, NULL)), 0);
     struct stat st;
@@ -112,6 +122,7 @@ int main(void)
     tcase_add_test(t, frames_come_in_pieces);
     tcase_add_test(t, statistics_go_by_name);
     tcase_add_test(t, a_pod_has_one_address);
+    tcase_add_test(t, a_socket_directory_that_is_too_long_is_refused);
     tcase_add_test(t, the_socket_is_a_file_for_its_owner_only);
     suite_add_tcase(s, t);
     return suite_run(s);
