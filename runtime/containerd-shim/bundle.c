@@ -2,6 +2,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include <string.h>
+#include <unistd.h>
 
 static unsigned host_id_of_root(const cJSON *mappings)
 {
@@ -31,7 +32,7 @@ bool bundle_read(struct bundle *b, const char *path, struct error **err)
     b->of_pod = json_map_str(annotations, "io.kubernetes.cri.container-type");
     const char *cgroup = json_str_or(config, "linux.cgroupsPath", "");
     const char *colon = *cgroup == '/' ? NULL : strchr(cgroup, ':');
-    b->systemd = colon && strchr(colon + 1, ':');
+    b->systemd = colon && strchr(colon + 1, ':') && access("/run/systemd/system", F_OK) == 0;
     if (*cgroup == '/')
         b->cgroup = mem_strdup(cgroup);
     b->confined = *json_str_or(config, "process.apparmorProfile", "") ||

@@ -7,7 +7,7 @@
 struct bundle {
     char *group;    /* whose shim is to take it: the pod's sandbox; NULL: its own */
     char *cgroup;   /* path of its control group; NULL: left to the runtime */
-    bool systemd;   /* systemd is to make that group: its path is "slice:prefix:name" */
+    bool systemd;   /* systemd runs and creates that group, whose path is "slice:prefix:name" */
     bool of_pod;    /* made by containerd's CRI, which asks for its pid only after the start */
     bool confined;  /* by AppArmor or SELinux */
     uid_t root_uid; /* the node's IDs of its root; 0 without a user namespace */
