@@ -181,7 +181,7 @@ void table_row(struct table *t, struct json_slice object, struct buf *b)
 void table_close(struct table *t, struct buf *b)
 {
     json_fields_clear(&t->fields);
-    buf_adds(b, "]}\n");
+    buf_adds(b, "]}");
 }
 
 void table_one(struct table t, struct json_slice object, struct buf *b)

@@ -1,9 +1,10 @@
 /* Responses: the headers that all have, and the form (object, Table, metadata) and encoding that
- * the client accepts. A body starts as JSON and is translated or compressed from that; a stored
- * object that needs neither is sent without a copy. A request is answered once: req->http is NULL
- * afterwards. */
+ * the client accepts. A body starts as JSON and is translated or compressed from that; a large
+ * stored object that needs neither is sent from the cache. JSON ends with a newline. A request is
+ * answered once: req->http is NULL afterwards. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "apiserver/object/table.h"
 #include "apiserver/request/hsts.h"
@@ -20,6 +21,8 @@
 /* As in Kubernetes: if all warnings together are longer than the first number of characters, each is
  * cut to the second, and those that begin behind the first are left out. */
 enum { WARNINGS_LENGTH_MAX = 4096, CUT_WARNING_LENGTH = 256 };
+/* A smaller object is copied, so that it is sent together with the headers. */
+enum { SHARED_MIN = 16 << 10 };
 
 static size_t count_characters(const char *text, size_t most)
 {
@@ -125,12 +128,13 @@ void reply_text(struct api_request *req, int status, char *text, size_t len)
     if (a->pretty) {
         struct buf b = {0};
         json_indent(text, len, &b);
-        buf_addc(&b, '\n');
         free(text);
         len = b.len;
         text = buf_take(&b);
     }
-    reply_encoded(req, status, "application/json", text, len);
+    text = mem_realloc(text, len + 1);
+    text[len] = '\n';
+    reply_encoded(req, status, "application/json", text, len + 1);
 }
 
 bool reply_is_plain(const struct api_request *req, size_t len)
@@ -138,18 +142,6 @@ bool reply_is_plain(const struct api_request *req, size_t len)
     const struct api_accept *a = &req->accept;
     return !a->pretty && !a->protobuf && !a->yaml && !(req->gzip && len >= GZIP_MIN) &&
            !req->shows_body;
-}
-
-void reply_bytes(struct api_request *req, int status, const char *text, size_t len,
-                 void (*release)(void *), void *owner)
-{
-    if (!reply_is_plain(req, len)) {
-        reply_text(req, status, mem_dup(text, len), len);
-        release(owner);
-        return;
-    }
-    httpd_reply_shared(api_answered(req, status), status, "application/json", text, len, release,
-                       owner);
 }
 
 static void reply_buf(struct api_request *req, int status, struct buf *b)
@@ -225,11 +217,24 @@ static void release_stored(void *s)
     stored_unref(s);
 }
 
+/* The object's text, and then a newline. */
+static size_t fill_stored(void *owner, uint64_t at, char *out, size_t max)
+{
+    const struct stored *s = owner;
+    size_t n = MIN(s->len - (size_t)at, max);
+    memcpy(out, s->json + at, n);
+    if (n < max)
+        out[n++] = '\n';
+    return n;
+}
+
 void api_reply_stored(struct api_request *req, int status, struct stored *s)
 {
     const struct resource *r = req->resource;
-    if (req->accept.form == FORM_OBJECT && !stored_needs_conversion(r, s)) {
-        reply_bytes(req, status, s->json, s->len, release_stored, stored_ref(s));
+    if (req->accept.form == FORM_OBJECT && s->len >= SHARED_MIN && reply_is_plain(req, s->len) &&
+        !stored_needs_conversion(r, s)) {
+        httpd_reply_pieces(api_answered(req, status), status, "application/json", s->len + 1,
+                           fill_stored, release_stored, stored_ref(s));
         return;
     }
     cleanup_buf struct buf scratch = {0}, b = {0};

@@ -146,9 +146,6 @@ struct httpd_request *api_answered(struct api_request *req, int status);
 void reply_text(struct api_request *req, int status, char *text, size_t len);
 /* Does the client want compact JSON of this length as it is? */
 bool reply_is_plain(const struct api_request *req, size_t len);
-/* Shared bytes, compact JSON. */
-void reply_bytes(struct api_request *req, int status, const char *text, size_t len,
-                 void (*release)(void *), void *owner);
 
 /* --- request_info.c --- */
 /* verb for GET of a collection depends on ?watch=; field_selector may name one object. Free with

@@ -328,8 +328,8 @@ static const char *part_of(const struct long_list *x, size_t part, size_t *len)
     }
     size_t item = (part - 1) / 2;
     if (item == x->list->count) {
-        *len = part % 2 ? 2 : 0;
-        return "]}";
+        *len = part % 2 ? 3 : 0;
+        return "]}\n";
     }
     if (part % 2) {
         *len = item ? 2 : 1;
@@ -385,7 +385,7 @@ static bool reply_long_list(struct server_request *q)
     q->state_free = NULL;
     print_head(q->pub.resource, l, &x->head);
     httpd_reply_pieces(api_answered(&q->pub, 200), 200, "application/json",
-                       x->head.len + size - (l->count > 0) + 2, fill_list, long_list_free, x);
+                       x->head.len + size - (l->count > 0) + 3, fill_list, long_list_free, x);
     request_done(q);
     return true;
 }
@@ -495,10 +495,12 @@ static void reply_list(struct server_request *q)
     }
     json_arena_leave();
     size_t len = b->len;
-    if (l->text.block_bytes)
+    if (l->text.block_bytes) {
+        buf_addc(b, '\n');
         spool_reply(&l->text, &q->pub, "application/json");
-    else
+    } else {
         reply_text(&q->pub, 200, buf_take(b), len);
+    }
     request_done(q);
 }
 

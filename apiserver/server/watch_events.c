@@ -31,7 +31,6 @@ static void add_event(const struct watch *w, const char *type, struct json_slice
         protobuf_encode_watch_event(type, object, out);
         return;
     }
-    object.end -= object.end > object.at && object.end[-1] == '\n'; /* an event is one line */
     buf_printf(out, "{\"type\":\"%s\",\"object\":", type);
     buf_add(out, object.at, json_slice_length(object));
     buf_adds(out, "}\n");

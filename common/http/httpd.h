@@ -120,9 +120,6 @@ void httpd_reply(struct httpd_request *r, int status, const char *content_type, 
 /* Takes the body (malloc'd). */
 void httpd_reply_take(struct httpd_request *r, int status, const char *content_type, char *body,
                       size_t len);
-/* Sends bytes owned by someone else, without a copy; release(owner) is called when sent. */
-void httpd_reply_shared(struct httpd_request *r, int status, const char *content_type,
-                        const void *body, size_t len, void (*release)(void *), void *owner);
 /* A body of len bytes that is put together while it is sent, so that it need not be in memory
  * whole. fill(owner, at, out, max) copies what is at that place, at least one byte; it is called in
  * order, on an I/O thread, and must not block. release(owner) is called once, when all is sent or

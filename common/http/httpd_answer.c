@@ -151,13 +151,6 @@ void httpd_reply_take(struct httpd_request *r, int status, const char *content_t
            (struct httpd_body){.bytes = body, .len = len, .release = free, .owner = body});
 }
 
-void httpd_reply_shared(struct httpd_request *r, int status, const char *content_type,
-                        const void *body, size_t len, void (*release)(void *), void *owner)
-{
-    answer(r, status, content_type,
-           (struct httpd_body){.bytes = body, .len = len, .release = release, .owner = owner});
-}
-
 void httpd_reply_pieces(struct httpd_request *r, int status, const char *content_type, uint64_t len,
                         size_t (*fill)(void *owner, uint64_t at, char *out, size_t max),
                         void (*release)(void *), void *owner)

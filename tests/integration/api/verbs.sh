@@ -24,6 +24,24 @@ answers() { # what, the answer's jq expression, what it gives, method, path, cur
 for i in 1 2 3 4 5 6; do c POST $N -H "$JSON" -d "{\"metadata\":{\"name\":\"c$i\",\"labels\":{\"of\":\"test\"}},\"data\":{\"k\":\"v\"}}" >/dev/null; done
 OF="labelSelector=of%3Dtest"
 
+# --- a JSON response ends with exactly one newline, as in Kubernetes ---
+ending() { c "$@" | tail -c 2 | od -An -tx1; }
+c POST /api/v1/namespaces -H "$JSON" -d '{"metadata":{"name":"endings"}}' >/dev/null
+LARGE=/api/v1/namespaces/endings/configmaps
+for i in 1 2 3; do
+    printf '{"metadata":{"name":"large%s"},"data":{"k":"%0500000d"}}' $i 0 | c POST $LARGE -H "$JSON" -d @- >/dev/null
+done
+for path in $N/c1 $N/absent $N $LARGE/large1 $LARGE /api/v1 /apis; do
+    check_equal "GET $path ends with a newline" ' 7d 0a' "$(ending GET "$path?pretty=false")"
+    check_equal "GET $path ends with a newline with gzip" ' 7d 0a' "$(ending GET "$path?pretty=false" --compressed)"
+    check_equal "GET $path ends with a newline when indented" ' 7d 0a' "$(ending GET "$path?pretty=true")"
+done
+check_equal "a Table ends with a newline" ' 7d 0a' \
+    "$(ending GET "$LARGE?includeObject=Object" -H 'Accept: application/json;as=Table;g=meta.k8s.io;v=v1')"
+check_equal "a created object ends with a newline" ' 7d 0a' "$(ending POST $LARGE -H "$JSON" -d '{"metadata":{"name":"small"}}')"
+check_equal "a large object arrives whole" 500000 "$(c GET $LARGE/large1 | jq '.data.k | length')"
+c DELETE $LARGE >/dev/null
+
 # --- field validation ---
 answers "an unknown value of fieldValidation" '"\(.code) \(.message)"' '422 CreateOptions.meta.k8s.io "" is invalid: fieldValidation: Unsupported value: "Some": supported values: "", "Ignore", "Strict", "Warn"' \
     POST "$N?fieldValidation=Some" -H "$JSON" -d '{"metadata":{"name":"x"}}'

@@ -134,7 +134,7 @@ START_TEST(test_request_outlives_its_connection)
     ck_assert(eventually(&gone_count, 1));
     httpd_stream_end(writer);
     ck_assert_str_eq(httpd_method(held_request), "GET");
-    httpd_reply_shared(held_request, 200, "text/plain", "late", 4, on_release, NULL);
+    httpd_reply_pieces(held_request, 200, "text/plain", PIECES_LEN, fill_piece, on_release, NULL);
     held_request = NULL;
     ck_assert(eventually(&released, 1));
 }

@@ -307,10 +307,6 @@ static void handle(struct httpd_request *r, void *userdata)
         httpd_reply(r, 200, "text/plain", httpd_client_address(r), strlen(httpd_client_address(r)));
     } else if (!strcmp(path, "/later")) {
         start_thread(answer_later, r);
-    } else if (!strcmp(path, "/shared")) {
-        static char big[300000];
-        memset(big, 'x', sizeof big);
-        httpd_reply_shared(r, 200, "text/plain", big, sizeof big, on_release, NULL);
     } else if (!strcmp(path, "/pieces")) {
         httpd_reply_pieces(r, 200, "text/plain", PIECES_LEN, fill_piece, on_release, NULL);
     } else if (!strcmp(path, "/stream")) {
@@ -649,16 +645,6 @@ START_TEST(test_deferred)
         ck_assert_str_eq(buf_str(&out), "later");
     }
     curl_easy_cleanup(c);
-}
-END_TEST
-
-START_TEST(test_shared_bytes_are_released)
-{
-    cleanup_buf struct buf out = {0};
-    released = 0;
-    ck_assert_int_eq(get("/shared", NULL, &out), 200);
-    ck_assert_uint_eq(out.len, 300000);
-    ck_assert(eventually(&released, 1));
 }
 END_TEST
 
@@ -1108,7 +1094,6 @@ static void add_common(TCase *t)
     tcase_add_test(t, test_body_too_large);
     tcase_add_test(t, test_unwelcome_bodies);
     tcase_add_test(t, test_deferred);
-    tcase_add_test(t, test_shared_bytes_are_released);
     tcase_add_test(t, test_pieces_arrive_whole);
     tcase_add_test(t, test_streams);
     tcase_add_test(t, test_own_client);
