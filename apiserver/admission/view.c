@@ -2,7 +2,6 @@
 #include <string.h>
 #include "apiserver/apply/empty_fields.h"
 #include "apiserver/apply/zeros.h"
-#include "apiserver/crd/custom.h"
 #include "apiserver/object/defaults.h"
 #include "apiserver/schema/defaults.h"
 #include "common/json/json.h"
@@ -33,8 +32,6 @@ bool view_write_back(struct admission_request *a, const struct resource *shown, 
 {
     const struct schema_type *type = view_type(a, shown);
     cleanup_json cJSON *converted = NULL;
-    if (schema_is_custom(type))
-        custom_drop_nulls(type, object);
     if (type == shown->type)
         default_whole_object(shown, object);
     else

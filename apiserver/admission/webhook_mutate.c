@@ -1,7 +1,7 @@
 /* MutatingAdmissionWebhook: one after the other is asked, and may answer with a patch. Who wishes
  * it is asked once more when the object changed after its turn.
  * A patch applies to the object as the webhook received it, with its empty fields. The result is
- * decoded and defaulted like the body of a request. */
+ * decoded and defaulted like the body of a request, except that a custom resource is not pruned. */
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/admission/builtin.h"
@@ -9,6 +9,7 @@
 #include "apiserver/apply/empty_fields.h"
 #include "apiserver/apply/unparsed.h"
 #include "apiserver/patch/patch.h"
+#include "apiserver/structural/custom.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -58,6 +59,14 @@ static bool may_reach_field_sets(const char *pointer)
                        one_of(pointer, "/,/metadata,/metadata/"));
 }
 
+/* As in Kubernetes, validation sees the nulls and unknown fields that a webhook adds to a custom
+ * resource. Tekton relies on such a null to satisfy `required`. */
+static bool decode_patched(const struct schema_type *type, cJSON *object, struct error **err)
+{
+    return schema_is_custom(type) ? custom_decode_unpruned(type, object, err)
+                                  : schema_decode(type, object, NULL, err);
+}
+
 static bool take_patch(struct admission_request *a, const struct webhook_question *q,
                        const cJSON *patch, bool *changed, struct error **err)
 {
@@ -83,7 +92,7 @@ static bool take_patch(struct admission_request *a, const struct webhook_questio
                    q->hook->name);
         return false;
     }
-    return object && schema_decode(view_type(a, q->shown), object, NULL, err) &&
+    return object && decode_patched(view_type(a, q->shown), object, err) &&
            view_write_back(a, q->shown, object, changed, err);
 }
 

@@ -32,6 +32,8 @@ struct custom_type *custom_type_new(struct arena *owner, const cJSON *definition
  * that is none. */
 bool custom_decode(const struct schema_type *t, cJSON *object, struct strict_errors *strict,
                    struct error **err);
+/* Decodes only the metadata, also that of embedded resources. */
+bool custom_decode_unpruned(const struct schema_type *t, cJSON *object, struct error **err);
 /* Nulls of fields that are not nullable count as absent: in what is created, updated and patched,
  * not in what is applied. */
 void custom_drop_nulls(const struct schema_type *t, cJSON *object);

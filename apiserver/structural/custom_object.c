@@ -27,10 +27,9 @@ static void prune(const struct custom_type *c, cJSON *object, struct strict_erro
     }
 }
 
-bool custom_decode(const struct schema_type *t, cJSON *object, struct strict_errors *strict,
-                   struct error **err)
+static bool decode_own_metadata(const struct schema_type *t, cJSON *object,
+                                struct strict_errors *strict, struct error **err)
 {
-    const struct custom_type *c = custom_of(t);
     strict_drop_duplicates(object, strict);
     /* Metadata is Kubernetes' own; the rest stays for pruning. */
     const struct schema_field metadata = {.name = "metadata",
@@ -45,10 +44,24 @@ bool custom_decode(const struct schema_type *t, cJSON *object, struct strict_err
                                           .fields = &metadata,
                                           .field_count = 1,
                                           .flags = SCHEMA_IS_KIND | SCHEMA_PRESERVE_UNKNOWN};
-    if (!schema_decode(&meta_only, object, strict, err))
+    return schema_decode(&meta_only, object, strict, err);
+}
+
+bool custom_decode(const struct schema_type *t, cJSON *object, struct strict_errors *strict,
+                   struct error **err)
+{
+    const struct custom_type *c = custom_of(t);
+    if (!decode_own_metadata(t, object, strict, err))
         return false;
     prune(c, object, strict);
     return !c->has_embedded || structural_decode_embedded(c->schema, object, strict, err);
+}
+
+bool custom_decode_unpruned(const struct schema_type *t, cJSON *object, struct error **err)
+{
+    const struct custom_type *c = custom_of(t);
+    return decode_own_metadata(t, object, NULL, err) &&
+           (!c->has_embedded || structural_decode_embedded(c->schema, object, NULL, err));
 }
 
 void custom_drop_nulls(const struct schema_type *t, cJSON *object)

@@ -118,7 +118,11 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, s
         !rbac_check_escalation(w->req, object, old, err))
         return false;
     write_warn(w, object, old);
-    return admission_validate(&a, err);
+    if (!admission_validate(&a, err))
+        return false;
+    if (a.changed && schema_is_custom(r->type)) /* or what is not stored would count as a change */
+        custom_prune(r->type, object);
+    return true;
 }
 
 /* An unchanged custom resource is still written if it is stored in an older version, without

@@ -2,10 +2,10 @@
 import pathlib, sys
 
 sys.path += [str(pathlib.Path(__file__).parent / directory) for directory in ("../../../tools", "../apply", "../foreign-values")]
-import definitions, reads, writes
+import definitions, mutations, reads, writes
 from api_checks import finish
 
-for module in reads, writes, definitions:
+for module in reads, writes, mutations, definitions:
     for scenario in module.SCENARIOS:
         scenario()
 finish()
