@@ -310,8 +310,8 @@ static bool finalize(struct controller *c, cJSON *live, struct error **err)
 }
 
 /* Milliseconds that have passed since this process saw the deletion for the first time. Other
- * servers may not have seen it then, and may let one more object in; the last look must come after
- * that. */
+ * servers may not have seen it then, and may let one more object in. Operators also use the time
+ * before the content is deleted to react, while their ServiceAccounts and Secrets still exist. */
 static int64_t age_of_deletion(struct namespaces *s, const char *uid)
 {
     int64_t now = time_monotonic_ms();
@@ -339,7 +339,12 @@ static bool sync_namespace(struct controller *c, const char *key, struct error *
     const cJSON *finalizers = json_path(live, "spec.finalizers");
     if (!meta_deleting(live) || !finalizers || !finalizers->child)
         return true;
-    int64_t age = age_of_deletion(s, meta_uid(live));
+    int64_t age =
+        age_of_deletion(s, meta_uid(live)) - manager_config(c->manager)->namespace_settle_ms;
+    if (age < 0) {
+        workqueue_add_after(c->queue, key, -age);
+        return true;
+    }
     cleanup_pass struct pass p = {
         .client = c->client, .ns = key, .deleted_at = json_time(live, "metadata.deletionTimestamp", 0)};
     empty_namespace(&p);
@@ -358,11 +363,6 @@ static bool sync_namespace(struct controller *c, const char *key, struct error *
         if (!p.has_pods && age + RECHECK_MS < wait_ms)
             wait_ms = age + RECHECK_MS;
         workqueue_add_after(c->queue, key, wait_ms); /* the last pod's end wakes us earlier */
-        return true;
-    }
-    int64_t settle = manager_config(c->manager)->namespace_settle_ms;
-    if (age < settle) {
-        workqueue_add_after(c->queue, key, settle - age);
         return true;
     }
     return finalize(c, live, err);

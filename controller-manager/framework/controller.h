@@ -98,7 +98,7 @@ struct manager_options {
     int64_t pod_gc_period_ms, pod_gc_quarantine_ms;
     /* How long a node that is not ready may keep a volume that no pod needs; 0: for ever. */
     int64_t force_detach_ms;
-    int64_t namespace_settle_ms; /* between the first sight of a deletion and finalizing */
+    int64_t namespace_settle_ms; /* between the first sight of a deletion and emptying */
     const struct worker_count *worker_counts; /* ended by a NULL name; NULL: as the types say */
     int64_t discovery_period_ms; /* how often the garbage collector looks for new resources */
     struct autoscaler_options autoscaler;

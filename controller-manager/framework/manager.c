@@ -72,7 +72,7 @@ void manager_default_options(struct manager_options *o)
         .pod_gc_period_ms = 20000,
         .pod_gc_quarantine_ms = 40000,
         .force_detach_ms = 360000,
-        .namespace_settle_ms = 1000,
+        .namespace_settle_ms = 5000,
         .discovery_period_ms = 30000,
         .autoscaler = {.sync_period_ms = 15000,
                        .downscale_stabilization_ms = 300000,

@@ -288,13 +288,13 @@ START_TEST(nothing_goes_while_discovery_does_not_show_pods)
 END_TEST
 
 /* Another API server may still admit an object just after the deletion. */
-START_TEST(an_empty_namespace_stays_until_the_deletion_has_settled)
+START_TEST(a_namespace_keeps_its_content_until_the_deletion_has_settled)
 {
     struct cluster *c = new_cluster();
     options.namespace_settle_ms = _i ? 3600000 : 100;
     begin_namespace_deletion(c, "'kubernetes'");
     if (_i)
-        ASSERT_SETTLES(c, {SECRETS, "x/s", GONE}, {NAMESPACES, "x", DELETED});
+        ASSERT_SETTLES(c, {SECRETS, "x/s", KEPT}, {NAMESPACES, "x", DELETED});
     else
         fake_eventually(!exists(c, NAMESPACES, "x"));
     cluster_free(c);
@@ -460,7 +460,7 @@ int main(void)
     tcase_add_test(t, nothing_goes_while_discovery_does_not_show_pods);
     tcase_add_loop_test(t, a_namespace_stays_while_a_request_about_it_fails, 0,
                         ARRAY_LEN(obstacles));
-    tcase_add_loop_test(t, an_empty_namespace_stays_until_the_deletion_has_settled, 0, 2);
+    tcase_add_loop_test(t, a_namespace_keeps_its_content_until_the_deletion_has_settled, 0, 2);
     tcase_add_test(t, a_namespace_that_was_created_again_keeps_its_content);
     suite_add_tcase(s, t);
     t = tcase_create("pods and jobs");
