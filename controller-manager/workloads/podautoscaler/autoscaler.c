@@ -510,7 +510,11 @@ static void on_autoscaler(void *userdata, enum informer_event event, const struc
     if (event == INFORMER_UPDATED &&
         json_equal(json_get(old->json, "spec"), json_get(new_object->json, "spec")))
         return;
-    workqueue_add(c->queue, new_object ? new_object->key : old->key);
+    if (new_object && !feature_enabled(FEATURE_HPAGeneration))
+        workqueue_add_after(c->queue, new_object->key,
+                            manager_config(c->manager)->autoscaler.sync_period_ms);
+    else
+        workqueue_add(c->queue, new_object ? new_object->key : old->key);
 }
 
 static void setup_autoscalers(struct controller *c)

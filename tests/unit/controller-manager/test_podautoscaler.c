@@ -1,6 +1,7 @@
 /* Autoscalers at work against an API in this process that has scales and metrics. */
 #include <check.h>
 #include "common/api/quantity.h"
+#include "common/program/features.h"
 #include "tests/unit/controller-manager/cluster.h"
 #include "tests/unit/suite.h"
 
@@ -104,11 +105,13 @@ static void handle(struct httpd_request *r, void *userdata)
         cluster_handle(r, userdata);
 }
 
+static int64_t sync_period_ms = 30;
+
 static void start(struct cluster *c)
 {
     struct manager_options m;
     manager_default_options(&m);
-    m.autoscaler.sync_period_ms = 30;
+    m.autoscaler.sync_period_ms = sync_period_ms;
     m.autoscaler.downscale_stabilization_ms = 100;
     cluster_start(c, "horizontal-pod-autoscaler-controller", &m);
 }
@@ -441,6 +444,24 @@ START_TEST(scales_to_zero_and_back_unless_paused)
 }
 END_TEST
 
+/* KEDA creates an autoscaler for a moment when it changes from one kind of pause to another. */
+START_TEST(a_new_autoscaler_waits_for_a_period_before_1_37)
+{
+    feature_flags.version = _i ? "1.37" : "1.36";
+    ck_assert(features_configure(NULL));
+    sync_period_ms = 3600000;
+    struct cluster *c = begin();
+    add_target(c, "apps/v1/deployments", "Deployment", "web", 20);
+    add_autoscaler(c, "web", "apps/v1", "Deployment", "web", CPU);
+    if (_i)
+        fake_eventually(replicas_are(c, "10"));
+    else
+        fake_consistently(replicas_are(c, "20"));
+    cluster_free(c);
+    sync_period_ms = 30;
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("autoscalers");
@@ -451,6 +472,7 @@ int main(void)
     tcase_add_test(t, custom_resources_and_the_smallest_problem);
     tcase_add_test(t, metrics_of_other_apis);
     tcase_add_loop_test(t, scales_to_zero_and_back_unless_paused, 0, 2);
+    tcase_add_loop_test(t, a_new_autoscaler_waits_for_a_period_before_1_37, 0, 2);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
