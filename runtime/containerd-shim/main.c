@@ -1,7 +1,6 @@
 /* containerd-shim: what stands between containerd and the containers of one pod.
  *   containerd-shim -namespace NS -address SOCKET -publish-binary PROGRAM -id ID start
- *     (in a bundle) starts the pod's shim unless it runs, and prints where it listens;
- *     parameters on the standard input replace the flags (bootstrap.h)
+ *     (in a bundle) starts the pod's shim unless it runs, and prints its address (see bootstrap.h)
  *   ... -bundle DIR delete      removes what a killed shim has left of a container
  *   -info                       tells containerd 2 what the runtime can do
  *   -v                          prints the version */
