@@ -99,6 +99,11 @@ control_plane_start() {
 # As the admin, at $API; further arguments are curl's.
 api_get() { "${CURL[@]}" "${@:3}" "$API$1" | jq -rc "$2"; }                     # path, jq's filter
 api_status() { "${CURL[@]}" -o /dev/null -w '%{http_code}' "${@:2}" "$API$1"; } # path
+curl_with_status() { # curl's arguments; prints the status at the end of the response's last line
+    local answer
+    answer=$(curl -w ' %{http_code}' "$@") || return
+    echo "${answer/%$'\n'"${answer: -4}"/${answer: -4}}"
+}
 api_apply() {                                                                   # path, YAML; prints only an error
     local answer
     answer=$("${CURL[@]}" --fail-with-body -X PATCH -H 'Content-Type: application/apply-patch+yaml' --data-binary "--- $2" "$API$1?fieldManager=test") ||

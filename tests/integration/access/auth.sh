@@ -26,7 +26,7 @@ check_equal "... with their label and annotation" "rbac-defaults true" "$(k get 
 check_output "... and bindings" 'system:kube-scheduler +ClusterRole/system:kube-scheduler' k get clusterrolebinding system:kube-scheduler -o wide
 check_output "a component is what its role says" '^yes$' may create pods --subresource=binding --as system:kube-scheduler
 check_fails "... and no more" '^no$' may create deployments.apps --as system:kube-scheduler
-anonymous() { curl -sS --cacert "$work/cp/pki/ca.crt" -A test -w ' %{http_code}' "$API$1"; }
+anonymous() { curl_with_status -sS --cacert "$work/cp/pki/ca.crt" -A test "$API$1"; }
 check_output "anonymous may see the version" ' 200$' anonymous /version
 check_output "anonymous may not list pods" 'User \\"system:anonymous\\" cannot list resource \\"pods\\".* 403$' anonymous /api/v1/pods
 
@@ -106,7 +106,7 @@ eventually 20 "${CURL[@]}" -f "$API2/readyz" >/dev/null
 check_output "... it is back" 'servicecidrs' k get clusterrole system:node-proxier -o yaml
 
 # --- acting as others -------------------------------------------------------------------------------------------
-self_review() { curl -sS --cacert "$work/cp/pki/ca.crt" --cert "$work/cp/pki/$1.crt" --key "$work/cp/pki/$1.key" -A test -H 'Content-Type: application/json' -d '{}' -w ' %{http_code}' "${@:2}" "$API/apis/authentication.k8s.io/v1/selfsubjectreviews"; }
+self_review() { curl_with_status -sS --cacert "$work/cp/pki/ca.crt" --cert "$work/cp/pki/$1.crt" --key "$work/cp/pki/$1.key" -A test -H 'Content-Type: application/json' -d '{}' "${@:2}" "$API/apis/authentication.k8s.io/v1/selfsubjectreviews"; }
 check_output "as somebody with groups, uid and more" '"username":"jane","uid":"7","groups":\["a","b","system:authenticated"\],"extra":\{"example.com/scope":\["x","y"\]\}.* 201$' \
     self_review admin -H 'Impersonate-User: jane' -H 'Impersonate-Group: a' -H 'Impersonate-Group: b' -H 'Impersonate-Uid: 7' -H 'Impersonate-Extra-Example.com%2fScope: x' -H 'Impersonate-Extra-example.com%2fscope: y'
 check_output "more without whom" 'requested user-extra impersonation without impersonating a user.* 400$' self_review admin -H 'Impersonate-Extra-Scope: x'
@@ -120,7 +120,7 @@ check_output "... not in groups" 'cannot impersonate resource \\"groups\\".* 403
 bearer() { # TOKEN PATH [CURL-ARGS]
     local token=$1 path=$2
     shift 2
-    curl -sS --max-time 20 --cacert "$work/cp/pki/ca.crt" -A test -H "Authorization: Bearer $token" -w ' %{http_code}\n' "$@" "$API$path"
+    curl_with_status -sS --max-time 20 --cacert "$work/cp/pki/ca.crt" -A test -H "Authorization: Bearer $token" "$@" "$API$path"
 }
 claims() { cut -d. -f2 <<<"$1" | tr _- /+ | { read -r b; printf '%s%s' "$b" "$(printf '%*s' $(((4 - ${#b} % 4) % 4)) '' | tr ' ' =)"; } | base64 -d; }
 eventually 10 k get serviceaccount default -n team >/dev/null
@@ -131,7 +131,7 @@ check_output "it logs in" '"username":"system:serviceaccount:team:robot","uid":"
 check_output "it may nothing yet" 'User \\"system:serviceaccount:team:robot\\" cannot list resource \\"pods\\" in API group \\"\\" in the namespace \\"team\\".* 403$' bearer "$token" /api/v1/namespaces/team/pods
 k create rolebinding robot --role=reader --serviceaccount=team:robot -n team >/dev/null
 check "bound, it may" eventually 5 bash -c "curl -sSf --cacert '$work/cp/pki/ca.crt' -H 'Authorization: Bearer $token' '$API/api/v1/namespaces/team/pods'"
-comes_to "by the other apiserver too" '"kind":"PodList".* 200$' curl -sS --cacert "$work/cp/pki/ca.crt" -A test -H "Authorization: Bearer $token" -w ' %{http_code}' "$API2/api/v1/namespaces/team/pods"
+comes_to "by the other apiserver too" '"kind":"PodList".* 200$' curl_with_status -sS --cacert "$work/cp/pki/ca.crt" -A test -H "Authorization: Bearer $token" "$API2/api/v1/namespaces/team/pods"
 check "to the whole group of a namespace" k create rolebinding all-robots --role=one --group=system:serviceaccounts:team -n team
 check_output "kubectl by token" 'system:serviceaccount:team:robot' k --kubeconfig /dev/null --server "$API" --certificate-authority "$work/cp/pki/ca.crt" --token "$token" auth whoami
 signed=${token%.*}
@@ -188,7 +188,7 @@ control_plane_kill "${CP_APISERVER[2]}" "$relay"
 # --- metrics of the other programs, by token ------------------------------------------------------------------------
 k create serviceaccount scraper -n team >/dev/null
 scraper=$(k create token scraper -n team)
-scrape() { curl -sS --cacert "$work/cp/pki/ca.crt" -H "Authorization: Bearer $1" -w ' %{http_code}' "https://127.0.0.1:$((CP_PORT + 20))/metrics" | tail -n 1; }
+scrape() { curl_with_status -sS --cacert "$work/cp/pki/ca.crt" -H "Authorization: Bearer $1" "https://127.0.0.1:$((CP_PORT + 20))/metrics" | tail -n 1; }
 check_output "metrics are not for every account" ' 403$' scrape "$scraper"
 check_output "... nor for unknown ones" ' 401$' scrape x
 k create clusterrole scraper --verb=get --non-resource-url=/metrics >/dev/null
@@ -395,7 +395,7 @@ control_plane_apiserver 1
 eventually 20 "${CURL[@]}" -f "$API2/readyz" >/dev/null
 k2() { k --server "$API2" "$@"; }
 apply2() { k2 apply -f - <<<"$1"; }
-check_output "--anonymous-auth=false" ' 401$' curl -sS --cacert "$work/cp/pki/ca.crt" -w ' %{http_code}' "$API2/version"
+check_output "--anonymous-auth=false" ' 401$' curl_with_status -sS --cacert "$work/cp/pki/ca.crt" "$API2/version"
 check_fails "--allow-privileged=false" 'securityContext.privileged: Forbidden: disallowed by cluster policy' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"exempt"},"spec":{"containers":[{"name":"c","image":"i","securityContext":{"privileged":true}}]}}'
 check_output "AlwaysPullImages" 'created' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"p","namespace":"flags"},"spec":{"containers":[{"name":"c","image":"i:1","imagePullPolicy":"Never"}]}}'
 check_equal "... whatever the pod says" Always "$(k get pod p -n flags -o jsonpath='{.spec.containers[0].imagePullPolicy}')"

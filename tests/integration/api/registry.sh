@@ -18,8 +18,8 @@ call_as() {
     local who=$1 method=$2 path=$3 type=${5:-application/json}
     local body=()
     [ -z "${4:-}" ] || body=(-d "$4")
-    curl -sS --max-time 30 -A test --cacert "$work/cp/pki/ca.crt" --cert "$work/cp/pki/$who.crt" --key "$work/cp/pki/$who.key" \
-        -X "$method" -H "Content-Type: $type" -w ' %{http_code}\n' "${body[@]}" "$API$path"
+    curl_with_status -sS --max-time 30 -A test --cacert "$work/cp/pki/ca.crt" --cert "$work/cp/pki/$who.crt" --key "$work/cp/pki/$who.key" \
+        -X "$method" -H "Content-Type: $type" "${body[@]}" "$API$path"
 }
 call() { call_as admin "$@"; }
 MERGE=application/merge-patch+json
@@ -251,8 +251,8 @@ check_output "may I" '^yes$' k auth can-i delete nodes
 check_fails "may another" '^no$' k auth can-i delete nodes --as jane
 check_fails "as another" 'User "jane" cannot list resource "pods" in API group "" in the namespace "default"' k get pods --as jane
 check_output "nobody may be another" 'User \\"nobody\\" cannot impersonate-on:user-info:get path \\"/api\\".* 403' \
-    curl -sS --cacert "$work/cp/pki/ca.crt" --cert "$work/cp/pki/nobody.crt" --key "$work/cp/pki/nobody.key" -H 'Impersonate-User: jane' -w ' %{http_code}\n' -A test "$API/api"
-check_output "a bad token is no anonymous" 'Unauthorized.* 401' curl -sS --cacert "$work/cp/pki/ca.crt" -H 'Authorization: Bearer x' -A test -w ' %{http_code}\n' "$API/healthz"
+    curl_with_status -sS --cacert "$work/cp/pki/ca.crt" --cert "$work/cp/pki/nobody.crt" --key "$work/cp/pki/nobody.key" -H 'Impersonate-User: jane' -A test "$API/api"
+check_output "a bad token is no anonymous" 'Unauthorized.* 401' curl_with_status -sS --cacert "$work/cp/pki/ca.crt" -H 'Authorization: Bearer x' -A test "$API/healthz"
 check_output "still alive after all that" '^ok$' "${CURL[@]}" "$API/healthz"
 
 # --- applied again and again, as charts and GitOps tools do -------------------------------------------
