@@ -18,8 +18,7 @@ bool bootstrap_read_input(struct buf *input)
 Shim__BootstrapParams *bootstrap_parse(const void *input, size_t len)
 {
     Shim__BootstrapParams *params = shim__bootstrap_params__unpack(NULL, len, input);
-    /* The options are a google.protobuf.Any, whose two fields decode as the ID and the namespace.
-     */
+    /* The options' two fields (google.protobuf.Any) decode as the ID and the namespace. */
     if (params && !(*params->instance_id && *params->namespace_ && *params->grpc_address)) {
         shim__bootstrap_params__free_unpacked(params, NULL);
         return NULL;
