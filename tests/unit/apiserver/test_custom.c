@@ -369,7 +369,7 @@ START_TEST(test_build)
     cleanup_free char *text = json_text(object);
     table_one((struct table){.resource = c->stored, .meta_version = "v1", .include = TABLE_INCLUDE_NONE},
               json_slice_of(text, strlen(text)), &row);
-    ck_assert_str_eq(strstr(buf_str(&row), "\"rows\""), "\"rows\":[{\"cells\":[\"a\",1,\"1\",null],\"object\":null}]}\n");
+    ck_assert_str_eq(strstr(buf_str(&row), "\"rows\""), "\"rows\":[{\"cells\":[\"a\",1,\"1\",null],\"object\":null}]}");
     cleanup_json cJSON *wrong =
         parse("{'kind':'X','apiVersion':'e.org/v1','metadata':{'labels':{'a':1}}}");
     ck_assert(!schema_decode(c->stored->type, wrong, NULL, &err));
