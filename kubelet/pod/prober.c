@@ -23,9 +23,6 @@ struct session {
     struct probe_run run;
     int64_t first_result_ms, due_ms; /* due: the next regular probe */
     bool wants_extra, is_extra;
-    /* The first probe runs as early as possible; Kubernetes' comes up to a period later. So a
-     * container is not killed for failing it. */
-    bool forgives_failure;
 };
 
 /* grpc.health.v1.Health/Check. Its request is one string and its answer one enumeration, both field 1. */
@@ -221,9 +218,9 @@ static void probe_once(void *arg)
     }
     x->wants_extra &= r != CHECK_SUCCESS;
     x->due_ms = began + x->settings.period_ms;
-    bool is_forgiven = x->forgives_failure && r == CHECK_FAILURE;
-    x->forgives_failure = false;
-    if (is_forgiven) {
+    /* The first probe runs as early as possible; Kubernetes' comes up to a period later. So a
+     * container is not killed for failing it. */
+    if (!x->first_result_ms && x->kind != PROBE_READINESS && r == CHECK_FAILURE) {
         pool_run_after(p->kubelet->pool, plan_next_probe(x), probe_once, x);
         return;
     }
@@ -268,7 +265,6 @@ static void start_session(struct pod *p, struct pod_container_state *s, const cJ
     probe_settings_from_json(probe, &x->settings);
     x->wants_extra = kind == PROBE_READINESS && !s->ready && !x->settings.initial_delay_ms &&
                      x->settings.success_threshold == 1 && !json_get(probe, "exec");
-    x->forgives_failure = kind != PROBE_READINESS;
     s->probing |= 1u << kind;
     int64_t delay = x->settings.initial_delay_ms - (running_for_ms > 0 ? running_for_ms : 0);
     pool_run_after(p->kubelet->pool, delay > 0 ? delay : 0, probe_once, x);
