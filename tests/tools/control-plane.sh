@@ -100,9 +100,10 @@ control_plane_start() {
 api_get() { "${CURL[@]}" "${@:3}" "$API$1" | jq -rc "$2"; }                     # path, jq's filter
 api_status() { "${CURL[@]}" -o /dev/null -w '%{http_code}' "${@:2}" "$API$1"; } # path
 curl_with_status() { # curl's arguments; prints the status at the end of the response's last line
-    local answer
+    local answer body
     answer=$(curl -w ' %{http_code}' "$@") || return
-    echo "${answer/%$'\n'"${answer: -4}"/${answer: -4}}"
+    body=${answer% *}
+    echo "${body%$'\n'} ${answer##* }"
 }
 api_apply() {                                                                   # path, YAML; prints only an error
     local answer
