@@ -45,6 +45,10 @@ static bool add_option(cJSON *options, const struct httpd_request *http,
 
 bool admit_connection(struct write *w, const char *path, struct error **err)
 {
+    if (httpd_query(w->req->http, "dryRun")) {
+        api_error_bad_request(err, "dryRun is not supported");
+        return false;
+    }
     const struct schema_type *type = write_body_type(w);
     cleanup_json cJSON *options = cJSON_CreateObject();
     json_map_set_str(options, "kind", type->name);

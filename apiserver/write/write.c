@@ -169,19 +169,27 @@ bool write_check_options(const struct write *w, const struct field_errors *error
                               "", err);
 }
 
+static bool parse_dry_run(struct write *w, struct error **err)
+{
+    size_t n = httpd_query_all(w->req->http, "dryRun", NULL, 0);
+    w->dry_run = n > 0;
+    if (!n)
+        return true;
+    cleanup_free const char **values = mem_alloc(n * sizeof *values);
+    httpd_query_all(w->req->http, "dryRun", values, n);
+    cleanup_field_errors struct field_errors errors = {0};
+    for (size_t i = 0; i < n && !errors.count; i++)
+        if (strcmp(values[i], "All") != 0)
+            field_not_supported(&errors, PATH_ROOT("dryRun"), values[i], "All");
+    return write_check_options(w, &errors, err);
+}
+
 static bool parse_options(struct write *w, struct error **err)
 {
-    const char *dry_run[4];
-    size_t n = httpd_query_all(w->req->http, "dryRun", dry_run, ARRAY_LEN(dry_run));
-    for (size_t i = 0; i < n && i < ARRAY_LEN(dry_run); i++) {
-        if (!strcmp(dry_run[i], "All")) {
-            w->dry_run = true;
-        } else if (*dry_run[i]) {
-            cleanup_field_errors struct field_errors errors = {0};
-            field_not_supported(&errors, PATH_ROOT("dryRun"), dry_run[i], "All");
-            return write_check_options(w, &errors, err);
-        }
-    }
+    if (one_of(w->req->info.verb, "get,list") || api_is_long_running(w->req))
+        return true;
+    if (!parse_dry_run(w, err))
+        return false;
     if (!strcmp(w->req->info.verb, "patch") && !write_is_apply(w) &&
         httpd_query(w->req->http, "force")) {
         cleanup_field_errors struct field_errors errors = {0};
@@ -238,7 +246,7 @@ void write_handle(struct api_request *req)
     write_handler *handle = find_handler(&w, req->info.verb);
     if (!handle)
         api_error_method_not_allowed(&err);
-    if (handle && (api_is_opaque(req) || parse_options(&w, &err)))
+    if (handle && parse_options(&w, &err))
         handle(&w);
     else
         api_reply_error(req, err);
