@@ -213,7 +213,7 @@ static bool take_from(struct asked *a, const cJSON *charge, bool back, struct er
 {
     if (!charge->child)
         return true;
-    struct storage_update u = {.change = change_quota_usage, .userdata = a};
+    struct storage_update u = {.change = change_quota_usage, .userdata = a, .is_side_effect = true};
     struct error *why = NULL;
     a->back = back;
     a->delta = charge;

@@ -5,6 +5,7 @@
 #include "apiserver/aggregator/aggregator.h"
 #include "apiserver/aggregator/remote.h"
 #include "common/base/mem.h"
+#include "common/base/path.h"
 #include "common/testing/variables.h"
 
 /* ANSWER_MS is the default of --request-timeout. */
@@ -12,8 +13,11 @@ enum { FORWARDING_MAX = 128, ANSWER_MS = 60000 };
 
 bool aggregator_takes(const struct api_request *req)
 {
-    cleanup_remote struct remote_api *r = remote_find(req->info.path);
-    return r || remote_displaces(req->info.path);
+    const struct request_info *i = &req->info;
+    if (i->route != ROUTE_RESOURCE && i->route != ROUTE_DISCOVERY)
+        return false;
+    cleanup_remote struct remote_api *r = remote_find_version(i->group, i->version);
+    return r || remote_displaces(i->path);
 }
 
 /* prefixes: joined by commas, or NULL. */
@@ -73,7 +77,8 @@ void aggregator_forward_as_user(struct api_request *req, struct proxy_route rout
             err, "the user's name, groups or extra fields cannot be written into a header");
         return;
     }
-    route.path = httpd_raw_path(req->http);
+    route.path = req->info.path;
+    route.trusts_us = true;
     route.headers = headers.data;
     route.withholds = names_user;
     route.refuses_redirects = true;
@@ -100,13 +105,13 @@ static void forward_to(const struct remote_api *r, struct api_request *req, stru
 
 void aggregator_forward(struct api_request *req)
 {
-    cleanup_remote struct remote_api *r = remote_find(req->info.path);
+    cleanup_remote struct remote_api *r = remote_find_version(req->info.group, req->info.version);
     cleanup_error struct error *err = NULL;
     if (r && atomic_fetch_add(&r->forwarding, 1) >= FORWARDING_MAX) {
         error_set(&err, 429, "TooManyRequests", "too many requests are waiting for %s", r->name);
         err->details = mem_strdup("{\"retryAfterSeconds\":1}");
-    } else if (!r && remote_displaces(req->info.path)) {
-        api_error_unknown_path(&err);
+    } else if ((!r && remote_displaces(req->info.path)) || path_has_dot_segment(req->info.rest)) {
+        api_error_unknown_path(&err); /* dot segments could lead out of what was authorized */
     } else {
         forward_to(r, req, &err);
     }

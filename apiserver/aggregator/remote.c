@@ -132,17 +132,26 @@ static const char *after_segment(const char *path, const char *name)
     return !path[n + 1] || path[n + 1] == '/' ? path + n + 1 : NULL;
 }
 
-struct remote_api *remote_find(const char *path)
+struct remote_api *remote_find_version(const char *group, const char *version)
 {
-    const char *rest = atomic_load(&any) ? after_segment(path, "apis") : NULL;
-    if (!rest)
+    if (!*group || !atomic_load(&any))
         return NULL;
     struct remote_api *found = NULL;
     pthread_mutex_lock(&mutex);
     for (size_t i = 0; i < current.count && !found; i++)
-        if (after_segment(after_segment(rest, current.items[i]->group), current.items[i]->version))
+        if (same_text(group, current.items[i]->group) &&
+            same_text(version, current.items[i]->version))
             found = remote_hold(current.items[i]);
     pthread_mutex_unlock(&mutex);
+    return found;
+}
+
+struct remote_api *remote_find(const char *path)
+{
+    struct request_info info;
+    request_info_parse((struct request_line){.method = "GET", .path = path}, &info);
+    struct remote_api *found = remote_find_version(info.group, info.version);
+    request_info_clear(&info);
     return found;
 }
 

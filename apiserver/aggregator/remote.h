@@ -55,6 +55,7 @@ void remotes_release(struct remotes *all);
 void remotes_replace(struct remotes all); /* taken; in any order */
 /* Who serves "/apis/<group>/<version>" and what lies below it, held; NULL: this server. */
 struct remote_api *remote_find(const char *path);
+struct remote_api *remote_find_version(const char *group, const char *version); /* likewise */
 /* Is this path of a built-in version that must not be served? Beside a metrics server that has only
  * v1beta1, the built-in v1 would give newer clients other numbers than older ones. */
 bool remote_displaces(const char *path);

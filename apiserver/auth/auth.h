@@ -63,7 +63,8 @@ bool node_graph_has(const char *node, const char *resource, const char *ns, cons
 
 /* Impersonate-User, -Group, -Uid: replaces req->user if the real user may do that. */
 bool auth_impersonate(struct api_request *req, bool may_wait, struct error **err);
-/* auth_authorize with flags; AUTH_EXPLAIN notes the decision in the request's annotations. */
+/* Sets req->scope, or fails with 403 Forbidden and Kubernetes' message. AUTH_EXPLAIN notes the
+ * decision in the request's annotations. */
 bool auth_authorize_with(struct api_request *req, unsigned flags, struct error **err);
 
 /* Whose bearer token is it? audiences, found: as of token_authenticate. */
@@ -77,5 +78,3 @@ bool access_review(struct api_request *req, cJSON *object, struct error **err);
 bool auth_start(const struct api_config *config, struct storage *storage, struct error **err);
 /* Sets req->user; false with 401 "Unauthorized". */
 bool auth_authenticate(struct api_request *req, bool may_wait, struct error **err);
-/* False with 403 Forbidden and Kubernetes' message. May block. */
-bool auth_authorize(struct api_request *req, struct error **err);

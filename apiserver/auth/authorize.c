@@ -12,8 +12,6 @@
 void auth_attributes_of(const struct api_request *req, struct auth_attributes *out)
 {
     const struct request_info *i = &req->info;
-    bool selects = i->is_resource && req->http && *httpd_query_string(req->http) &&
-                   one_of(i->verb, "list,watch,deletecollection");
     *out = (struct auth_attributes){
         .user = &req->user,
         .verb = i->verb,
@@ -24,8 +22,8 @@ void auth_attributes_of(const struct api_request *req, struct auth_attributes *o
         .subresource = i->subresource,
         .ns = i->ns,
         .name = i->name,
-        .field_selector = selects ? httpd_query(req->http, "fieldSelector") : NULL,
-        .label_selector = selects ? httpd_query(req->http, "labelSelector") : NULL,
+        .field_selector = i->field_selector,
+        .label_selector = i->label_selector,
         .path = i->path,
     };
 }
@@ -197,10 +195,7 @@ bool auth_authorize_with(struct api_request *req, unsigned flags, struct error *
         error_move(err, failure);
     else if (decision != AUTH_ALLOW)
         auth_forbidden(err, &a, buf_str(&reason));
+    else if (a.is_resource)
+        req->scope = (struct storage_scope){.resource = a.resource, .ns = a.ns, .name = a.name};
     return decision == AUTH_ALLOW;
-}
-
-bool auth_authorize(struct api_request *req, struct error **err)
-{
-    return auth_authorize_with(req, AUTH_MAY_WAIT, err);
 }

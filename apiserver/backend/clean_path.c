@@ -4,7 +4,15 @@
 #include "common/base/path.h"
 #include "common/base/text.h"
 
-/* Leaves exactly those bytes escaped that Go's net/url escapes in a path. */
+/* Escapes exactly those bytes that Go's net/url escapes in a path. */
+static void add_path_byte(struct buf *out, int byte)
+{
+    if (isalnum(byte) || (byte && strchr("-_.~$&+,/:;=@", byte)))
+        buf_addc(out, (char)byte);
+    else
+        buf_printf(out, "%%%02X", (unsigned)byte);
+}
+
 static void normalize_escapes(const char *path, struct buf *out)
 {
     for (; *path; path++) {
@@ -13,11 +21,16 @@ static void normalize_escapes(const char *path, struct buf *out)
             byte = hex_digit(path[1]) * 16 + hex_digit(path[2]);
             path += 2;
         }
-        if (isalnum(byte) || (byte && strchr("-_.~$&+,/:;=@", byte)))
-            buf_addc(out, (char)byte);
-        else
-            buf_printf(out, "%%%02X", (unsigned)byte);
+        add_path_byte(out, byte);
     }
+}
+
+char *escape_url_path(const char *decoded)
+{
+    struct buf out = {0};
+    for (; *decoded; decoded++)
+        add_path_byte(&out, (unsigned char)*decoded);
+    return buf_take(&out);
 }
 
 char *clean_url_path(const char *path)

@@ -66,11 +66,9 @@ void faults_describe(const struct api_request *req, cJSON *strings, struct fault
 {
     const struct request_info *info = &req->info;
     const char *agent = httpd_header(req->http, "User-Agent");
-    const char *labels = httpd_query(req->http, "labelSelector"),
-               *fields = httpd_query(req->http, "fieldSelector");
     cleanup_free char *program = agent ? mem_strndup(agent, strcspn(agent, "/ ")) : NULL;
     cleanup_free char *selection = mem_printf("%s %d %s %s", info->ns, req->accept.form,
-                                              labels ? labels : "", fields ? fields : "");
+                                              info->label_selector, info->field_selector);
     *subject = (struct fault_subject){.program = keep(strings, program),
                                       .user = keep(strings, req->user.name),
                                       .verb = keep(strings, info->verb),

@@ -104,10 +104,12 @@ static void register_resource(struct resource *r)
             lifecycle = &lifecycles[i];
     r->hidden = !is_served(r, lifecycle);
     /* What Skiff serves by default is not going away when Kubernetes removes it. */
-    if (version_reached(lifecycle->deprecated) && !lifecycle->on_by_default)
+    if (version_reached(lifecycle->deprecated) && !lifecycle->on_by_default) {
+        r->removed_release = mem_printf("1.%d", lifecycle->removed);
         r->deprecation =
             mem_printf("%s/%s %s is deprecated in v1.%d+, unavailable in v1.%d+", r->group,
                        r->version, r->kind, lifecycle->deprecated, lifecycle->removed);
+    }
     if (emulated_minor() < r->columns_since) {
         r->columns = NULL;
         r->row = NULL;

@@ -218,13 +218,13 @@ static bool find_subjects(struct write *w, const struct resource *of, struct sub
     }
     struct label_selector *labels = NULL;
     struct field_selector fields = {0};
-    const char *label_text = httpd_query(w->req->http, "labelSelector");
-    const char *field_text = httpd_query(w->req->http, "fieldSelector");
+    const char *label_text = w->req->info.label_selector;
+    const char *field_text = w->req->info.field_selector;
     struct stored **items = NULL;
     size_t count = 0;
     uint64_t revision;
-    bool ok = !label_text || !*label_text || (labels = label_selector_parse(label_text, err));
-    ok = ok && (!field_text || !*field_text || field_selector_parse(field_text, &fields, err)) &&
+    bool ok = !*label_text || (labels = label_selector_parse(label_text, err));
+    ok = ok && (!*field_text || field_selector_parse(field_text, &fields, err)) &&
          storage_list_packed(w->req->storage, of, *w->ns ? w->ns : NULL, &items, &count, &revision,
                              err);
     out->items = mem_alloc((count + 1) * sizeof *out->items);

@@ -129,13 +129,14 @@ struct resource {
     void (*read)(struct write *w);
     void (*create)(struct write *w); /* the same for create (reviews, bindings) */
 
-    const char *deprecation; /* a warning that goes with every answer, or NULL */
-    bool hidden;             /* is not served in this configuration (kinds/availability.h) */
-    bool has_status;         /* status is written through /status only */
-    bool defaults_stored;    /* earlier releases stored it without defaults that it gets now */
-    bool escaped_like_go;    /* clients compare its bytes with what Go's JSON encoder writes */
-    bool returns_deleted;    /* a deletion is answered with the object, not with a Status */
-    bool any_finalizers;     /* their names need no domain */
+    const char *deprecation;     /* a warning that goes with every answer, or NULL */
+    const char *removed_release; /* of a deprecated one, such as "1.38"; or NULL */
+    bool hidden;                 /* is not served in this configuration (kinds/availability.h) */
+    bool has_status;             /* status is written through /status only */
+    bool defaults_stored;        /* earlier releases stored it without defaults that it gets now */
+    bool escaped_like_go;        /* clients compare its bytes with what Go's JSON encoder writes */
+    bool returns_deleted;        /* a deletion is answered with the object, not with a Status */
+    bool any_finalizers;         /* their names need no domain */
     bool orphans_by_default; /* its dependents stay unless the client names a propagation policy */
     bool generation;         /* metadata.generation counts spec changes */
     bool generation_counts_annotations; /* too: its controller acts on them */

@@ -278,27 +278,10 @@ const char *discovery_aggregated_version(const char *accept)
 
 bool discovery_serve(struct api_request *req)
 {
-    const char *path = req->info.path, *method = httpd_method(req->http);
-    if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
+    const char *group = req->info.group, *version = req->info.version;
+    if (!one_of(req->info.verb, "get,head"))
         return false;
-    bool core = !strncmp(path, "/api", 4) && (path[4] == '\0' || path[4] == '/');
-    bool groups = !strncmp(path, "/apis", 5) && (path[5] == '\0' || path[5] == '/');
-    if (!core && !groups)
-        return false;
-    char group[256] = "", version[64] = "";
-    const char *rest = path + (core ? 4 : 5);
-    rest += *rest == '/';
-    for (int part = core ? 1 : 0; *rest; part++) {
-        size_t n = strcspn(rest, "/");
-        char *to = part ? version : group;
-        if (part > 1 || !n || n >= (part ? sizeof version : sizeof group))
-            return false;
-        memcpy(to, rest, n);
-        to[n] = '\0';
-        rest += n + (rest[n] == '/');
-    }
-    if (groups && !*group && *version)
-        return false;
+    bool core = !text_after(req->info.path, "/apis");
     bool root = !*group && !*version;
     const char *aggregated = root ? discovery_aggregated_version(httpd_header(req->http, "Accept")) : NULL;
     cleanup_json cJSON *o = NULL;

@@ -9,6 +9,7 @@
 #include "common/json/json.h"
 #include "common/json/json_skim.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/api/selector.h"
 
 /* Custom resources: their definitions change, so the cache knows nothing of their fields. */
@@ -93,6 +94,36 @@ bool filter_parse(const struct resource *r, const char *ns, const char *labels, 
     }
     out->selects |= out->fields.count > 0;
     return true;
+}
+
+/* The name is added as a term, and never as text, in which it could mean something else. */
+static bool select_name(struct object_filter *f, const char *name, struct error **err)
+{
+    const char *selected = filter_selection(f).name;
+    if (selected && same_text(selected, name))
+        return true;
+    if (f->fields.count) {
+        api_error_bad_request(err, "fieldSelector metadata.name doesn't match requested name");
+        return false;
+    }
+    f->fields.terms = mem_realloc(f->fields.terms, sizeof *f->fields.terms);
+    f->fields.terms[f->fields.count++] = (struct field_selector_term){
+        .field = mem_strdup("metadata.name"), .value = mem_strdup(name), .equals = true};
+    f->field_at = mem_realloc(f->field_at, sizeof *f->field_at);
+    f->field_at[0] = FILTER_NAME;
+    f->selects = true;
+    return true;
+}
+
+bool filter_of_request(const struct api_request *req, struct object_filter *out, struct error **err)
+{
+    const struct request_info *i = &req->info;
+    const struct resource *r = req->resource;
+    if (!filter_parse(r, r->namespaced ? i->ns : "", i->label_selector, i->field_selector, out, err) ||
+        (*i->name && !select_name(out, i->name, err)))
+        return false;
+    struct cache_selection range = filter_selection(out);
+    return storage_scope_check(&req->scope, r, range.ns, range.name, err);
 }
 
 /* Selectors see defaults, as clients do. */

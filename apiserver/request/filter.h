@@ -20,6 +20,10 @@ enum {
 }; /* FILTER_PATH: looked up in the object */
 bool filter_parse(const struct resource *r, const char *ns, const char *labels, const char *fields,
                   struct object_filter *out, struct error **err);
+/* The filter of a list, watch or deletecollection, which selects nothing beyond the request's
+ * namespace and name. It borrows the request's namespace. Clear it after a failure too. */
+bool filter_of_request(const struct api_request *req, struct object_filter *out,
+                       struct error **err);
 bool filter_matches(const struct object_filter *f, const struct stored *s);
 /* It borrows from the filter. */
 struct cache_selection filter_selection(const struct object_filter *f);

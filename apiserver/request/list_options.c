@@ -10,6 +10,7 @@
 #include "apiserver/request/query.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 
 #define TOKEN_VERSION "meta.k8s.io/v1"
 
@@ -120,6 +121,15 @@ bool list_options_parse(const struct httpd_request *http, bool watch, struct lis
         return false;
     }
     return continue_parse(token, &o->continue_revision, &o->continue_after, err);
+}
+
+bool list_options_check_namespace(const struct list_options *o, const char *ns, struct error **err)
+{
+    const char *rest = o->has_continue && *ns ? text_after(o->continue_after, ns) : "/";
+    if (rest && *rest == '/')
+        return true;
+    api_error_bad_request(err, "continue key is not valid: it is of another namespace");
+    return false;
 }
 
 void list_options_clear(struct list_options *o)

@@ -15,6 +15,8 @@ struct list_options {
 };
 bool list_options_parse(const struct httpd_request *http, bool watch, struct list_options *out,
                         struct error **err);
+/* Refuses a continue token whose key is outside the namespace, unless that is "". */
+bool list_options_check_namespace(const struct list_options *o, const char *ns, struct error **err);
 void list_options_clear(struct list_options *o);
 /* revision 0: inconsistent. Caller frees. */
 char *continue_token(uint64_t revision, const char *last_key_below_prefix);

@@ -9,24 +9,30 @@
 #include <stdint.h>
 #include "apiserver/object/resource.h"
 #include "apiserver/object/status.h"
+#include "apiserver/request/routes.h"
 #include "apiserver/schema/decode.h"
+#include "apiserver/storage/scope.h"
 #include "apiserver/storage/storage.h"
 #include "common/base/buf.h"
 #include "common/base/error.h"
 #include "common/http/httpd.h"
 
-/* What path and method say (Kubernetes' RequestInfo). No member is ever NULL: "" when absent. The
- * strings belong to the request_info and live as long as the api_request. */
+/* What a request asks for (Kubernetes' RequestInfo). It is read once, and authorization, flow
+ * control, audit, admission and the handler all take it from here. Strings are decoded, "" when
+ * absent, and live as long as the api_request. */
 struct request_info {
-    bool is_resource; /* below /api/v1/... or /apis/<group>/<version>/... with a resource */
-    const char *path; /* decoded, without the query */
+    enum request_route route;
+    bool is_resource;  /* below /api/v1/... or /apis/<group>/<version>/... with a resource */
+    bool in_namespace; /* below /namespaces/<ns>/, unlike a Namespace, whose `ns` is its name */
+    const char *path;  /* without the query */
     const char *verb; /* get list watch create update patch delete deletecollection; else the method
                          in lower case */
     const char *prefix; /* "api" or "apis" */
     const char *group, *version;
     const char *ns, *resource, *subresource, *name;
-    const char *rest; /* what follows the subresource ("proxy" paths), without the leading slash */
-    char *memory;
+    const char *rest; /* the end of `path` that the route does not name, from its slash on */
+    const char *field_selector, *label_selector; /* of list, watch and deletecollection */
+    char *memory, *selected_name;
 };
 
 struct api_user {
@@ -76,6 +82,7 @@ struct api_request {
     struct storage *storage;
     const struct api_config *config;
     struct request_info info;
+    struct storage_scope scope; /* what the authorizers have allowed */
     const struct resource
         *resource; /* of info.group/version/resource, held; NULL for other paths */
     const struct subresource *subresource; /* NULL when none */
@@ -148,10 +155,14 @@ void reply_text(struct api_request *req, int status, char *text, size_t len);
 bool reply_is_plain(const struct api_request *req, size_t len);
 
 /* --- request_info.c --- */
-/* verb for GET of a collection depends on ?watch=; field_selector may name one object. Free with
- * request_info_clear. */
-void request_info_parse(const char *method, const char *path, const char *watch,
-                        const char *field_selector, struct request_info *out);
+/* A request's method, decoded path and parameters, which are NULL when absent. */
+struct request_line {
+    const char *method, *path;
+    const char *watch, *field_selector, *label_selector;
+};
+struct request_line request_line_of(const struct httpd_request *http); /* borrows from it */
+/* Copies what it keeps. Free it with request_info_clear(). */
+void request_info_parse(struct request_line line, struct request_info *out);
 void request_info_clear(struct request_info *i);
 enum resource_verb request_verb(const char *verb);    /* 0 for others */
 bool request_is_stream(const struct request_info *i); /* of a subresource that is long-running */

@@ -1,21 +1,13 @@
-/* From method and URL to Kubernetes' RequestInfo: verb, group, version, namespace, resource, name
- * and subresource. Only the syntax counts; the resource need not be served. A list or watch that
+/* From method and URL to Kubernetes' RequestInfo. routes.c reads the path; this file adds the verb
+ * and the selectors. Only the syntax counts; the resource need not be served. A list or watch that
  * selects metadata.name gets that name, so that RBAC's resourceNames apply to it. */
 #include <string.h>
 
 #include "apiserver/request/query.h"
 #include "apiserver/request/request.h"
-#include "common/json/json.h"
-#include "common/base/mem.h"
 #include "common/api/selector.h"
+#include "common/base/mem.h"
 #include "common/base/text.h"
-
-/* Subresources of namespaces; anything else below /namespaces/<name>/ is a resource in that
- * namespace. */
-static bool namespace_subresource(const char *s)
-{
-    return !strcmp(s, "status") || !strcmp(s, "finalize");
-}
 
 static const char *verb_of_method(const char *method)
 {
@@ -36,36 +28,75 @@ static char *lower(char *s)
     return s;
 }
 
-/* The name that the selector demands, or NULL. */
+/* The name that the selector demands. NULL if it demands none, or different ones, of which
+ * another server might use the one that was not authorized. */
 static char *single_name(const char *field_selector)
 {
     struct field_selector s = {0};
-    char *name = NULL;
-    if (field_selector && *field_selector && field_selector_parse(field_selector, &s, NULL)) {
-        for (int i = 0; i < s.count && !name; i++)
-            if (!strcmp(s.terms[i].field, "metadata.name") && s.terms[i].equals)
-                name = mem_strdup(s.terms[i].value);
-        field_selector_clear(&s);
+    const char *name = NULL;
+    bool is_ambiguous = false;
+    if (!field_selector_parse(field_selector, &s, NULL))
+        return NULL;
+    for (int i = 0; i < s.count; i++) {
+        if (!s.terms[i].equals || !same_text(s.terms[i].field, "metadata.name"))
+            continue;
+        is_ambiguous |= name && !same_text(name, s.terms[i].value);
+        name = s.terms[i].value;
     }
-    return name;
+    char *copy = is_ambiguous ? NULL : mem_strdup(name);
+    field_selector_clear(&s);
+    return copy;
 }
 
-enum { PARTS = 12 };
-
-void request_info_parse(const char *method, const char *path, const char *watch,
-                        const char *field_selector, struct request_info *out)
+struct request_line request_line_of(const struct httpd_request *http)
 {
-    size_t path_len = strlen(path), method_len = strlen(method);
-    cleanup_free char *selected = NULL;
-    /* One block: path, method in lower case, and the parts of the path. */
-    char *memory = mem_alloc(2 * (path_len + 1) + method_len + 1);
-    char *parts_text = memory + path_len + 1, *method_text = parts_text + path_len + 1;
-    memcpy(memory, path, path_len + 1);
-    memcpy(parts_text, path, path_len + 1);
-    lower(memcpy(method_text, method, method_len + 1));
-    *out = (struct request_info){.path = memory,
-                                 .verb = method_text,
-                                 .prefix = "",
+    struct request_line line = {.method = httpd_method(http), .path = httpd_path(http)};
+    if (*httpd_query_string(http)) {
+        line.watch = httpd_query(http, "watch");
+        line.field_selector = httpd_query(http, "fieldSelector");
+        line.label_selector = httpd_query(http, "labelSelector");
+    }
+    return line;
+}
+
+/* Copies the text to *next, which then points behind the copy. */
+static char *append(char **next, const char *text)
+{
+    char *copy = *next;
+    *next = stpcpy(copy, text) + 1;
+    return copy;
+}
+
+/* Of the old paths that name their verb, only GET of a watch without a subresource is served. */
+static void set_verb_of_path(struct request_info *info, const char *verb, const char *method)
+{
+    info->verb = verb;
+    if (!same_text(verb, "watch") || *info->subresource)
+        info->route = ROUTE_NONE;
+    else if (info->route != ROUTE_NONE && !same_text(method, "GET"))
+        info->route = ROUTE_WRONG_METHOD;
+}
+
+static void set_verb_of_method(struct request_info *info, const struct request_line *line)
+{
+    info->verb = verb_of_method(line->method);
+    if (!*info->name && same_text(info->verb, "get")) {
+        info->verb = query_is_true(line->watch) ? "watch" : "list";
+        info->selected_name = single_name(line->field_selector);
+        if (info->selected_name)
+            info->name = info->selected_name;
+    } else if (!*info->name && same_text(info->verb, "delete")) {
+        info->verb = "deletecollection";
+    }
+}
+
+void request_info_parse(struct request_line line, struct request_info *out)
+{
+    const char *fields = line.field_selector ? line.field_selector : "";
+    const char *labels = line.label_selector ? line.label_selector : "";
+    char *next = mem_alloc(2 * strlen(line.path) + strlen(line.method) + strlen(fields) +
+                           strlen(labels) + 5);
+    *out = (struct request_info){.prefix = "",
                                  .group = "",
                                  .version = "",
                                  .ns = "",
@@ -73,87 +104,29 @@ void request_info_parse(const char *method, const char *path, const char *watch,
                                  .subresource = "",
                                  .name = "",
                                  .rest = "",
-                                 .memory = memory};
-
-    char *parts[PARTS] = {0};
-    size_t n = 0;
-    char *at = parts_text;
-    while (*at == '/')
-        at++;
-    while (*at && n < PARTS) {
-        parts[n++] = at;
-        if (n == PARTS) /* what is left stays together */
-            break;
-        at += strcspn(at, "/");
-        while (*at == '/')
-            *at++ = 0;
-    }
-    if (n < 3)
-        return;
-    size_t i;
-    if (!strcmp(parts[0], "api")) {
-        out->prefix = "api";
-        out->version = parts[1];
-        i = 2;
-    } else if (!strcmp(parts[0], "apis") && n >= 4) {
-        out->prefix = "apis";
-        out->group = parts[1];
-        out->version = parts[2];
-        i = 3;
-    } else {
-        return;
-    }
-    out->is_resource = true;
-    out->verb = verb_of_method(method);
-    bool watch_path = !strcmp(parts[i], "watch") && i + 1 < n; /* the old form /api/v1/watch/... */
-    if (watch_path)
-        i++;
-    if (!strcmp(parts[i], "namespaces") && i + 1 < n) {
-        out->ns = parts[i + 1];
-        if (i + 2 < n && !namespace_subresource(parts[i + 2]))
-            i += 2;
-    }
-    out->resource = parts[i];
-    if (i + 1 < n)
-        out->name = parts[i + 1];
-    if (i + 2 < n)
-        out->subresource = parts[i + 2];
-    if (i + 3 < n) {
-        /* Put the separators back. */
-        for (size_t k = i + 3; k + 1 < n; k++)
-            for (char *p = parts[k] + strlen(parts[k]); !*p; p++)
-                *p = '/';
-        out->rest = parts[i + 3];
-    }
-    if (watch_path) {
-        out->verb = "watch";
-    } else if (!*out->name && !strcmp(out->verb, "get")) {
-        out->verb = query_is_true(watch) ? "watch" : "list";
-        selected = single_name(field_selector);
-    } else if (!*out->name && !strcmp(out->verb, "delete")) {
-        out->verb = "deletecollection";
-    }
-    if (selected && *selected) {
-        size_t used = 2 * (path_len + 1) + method_len + 1, more = strlen(selected) + 1;
-        /* Pointers into the block move with it. */
-        char *bigger = mem_alloc(used + more);
-        memcpy(bigger, memory, used);
-        memcpy(bigger + used, selected, more);
-        const char **moved[] = {&out->path, &out->verb,     &out->group,       &out->version,
-                                &out->ns,   &out->resource, &out->subresource, &out->rest};
-        for (size_t k = 0; k < ARRAY_LEN(moved); k++)
-            if (*moved[k] >= memory && *moved[k] < memory + used)
-                *moved[k] = bigger + (*moved[k] - memory);
-        out->name = bigger + used;
-        out->memory = bigger;
-        free(memory);
+                                 .field_selector = "",
+                                 .label_selector = "",
+                                 .memory = next};
+    out->path = append(&next, line.path);
+    const char *verb_of_path = routes_match(out, append(&next, line.path));
+    if (!out->is_resource)
+        out->verb = lower(append(&next, line.method));
+    else if (verb_of_path)
+        set_verb_of_path(out, verb_of_path, line.method);
+    else
+        set_verb_of_method(out, &line);
+    if ((*fields || *labels) && out->is_resource &&
+        one_of(out->verb, "list,watch,deletecollection")) {
+        out->field_selector = append(&next, fields);
+        out->label_selector = append(&next, labels);
     }
 }
 
 void request_info_clear(struct request_info *i)
 {
     free(i->memory);
-    i->memory = NULL;
+    free(i->selected_name);
+    i->memory = i->selected_name = NULL;
 }
 
 enum resource_verb request_verb(const char *verb)

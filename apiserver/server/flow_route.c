@@ -38,7 +38,7 @@ void flow_route_stop(void)
 
 bool flow_route_takes(const struct api_request *req)
 {
-    return collector_socket && text_after(req->info.path, "/flow/");
+    return collector_socket && req->info.route == ROUTE_FLOW;
 }
 
 static struct traffic *traffic_of(const struct server_request *q)
@@ -68,6 +68,10 @@ static void forward(struct server_request *q)
 
 void flow_route_serve(struct server_request *q)
 {
+    if (!collector_socket) {
+        reply_unknown_path_done(q);
+        return;
+    }
     struct traffic *traffic = traffic_of(q);
     q->work = forward;
     if (traffic->under_way++ < traffic->limit && workers_add(traffic->pool, q))

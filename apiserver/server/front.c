@@ -180,7 +180,9 @@ static void run_handler(struct server_request *q)
     outbound_set_traceparent(trace_parent_header(q->trace));
     write_spans_set_request(&q->pub);
     json_arena_enter();
+    storage_scope_limit_writes(&q->pub.scope);
     write_handle(&q->pub);
+    storage_scope_limit_writes(NULL);
     json_cleanup(&q->pub.decoded_body);
     json_arena_leave();
     write_spans_set_request(NULL);
@@ -200,15 +202,19 @@ static void run_aggregator(struct server_request *q)
     request_done(q);
 }
 
-static void run_openapi(struct server_request *q)
+void reply_unknown_path_done(struct server_request *q)
 {
-    if (openapi_serve(&q->pub)) {
-        request_done(q);
-        return;
-    }
     cleanup_error struct error *err = NULL;
     api_error_unknown_path(&err);
     reply_error_done(q, err);
+}
+
+static void run_openapi(struct server_request *q)
+{
+    if (openapi_serve(&q->pub))
+        request_done(q);
+    else
+        reply_unknown_path_done(q);
 }
 
 /* Is there such a path at all, and does it take this verb? */
@@ -222,14 +228,14 @@ static bool check_route(struct api_request *req, enum resource_verb verb, struct
         return false;
     }
     bool collection_of_all = !*i->name && !*i->ns;
-    if (!r->namespaced && *i->ns && !r->is_namespace) {
+    if (!r->namespaced && *i->ns && (i->in_namespace || !r->is_namespace)) {
         api_error_unknown_path(err);
         return false;
     }
     unsigned verbs = r->verbs;
     if (*i->subresource) {
         req->subresource = resource_subresource(r, i->subresource);
-        if (!req->subresource) {
+        if (!req->subresource || (!req->subresource->opaque && i->rest[strspn(i->rest, "/")])) {
             api_error_unknown_path(err);
             return false;
         }
@@ -238,20 +244,30 @@ static bool check_route(struct api_request *req, enum resource_verb verb, struct
     /* A proxy passes OPTIONS on. As in Kubernetes, it was authorized with an empty verb. */
     if (api_is_opaque(req) && !strcmp(httpd_method(req->http), "OPTIONS"))
         verb = VERB_GET;
+    else if (api_is_long_running(req) && !api_is_opaque(req) && !strcmp(httpd_method(req->http), "HEAD"))
+        verb = 0; /* it would run the command, and could not return the stream */
     bool missing_namespace = r->namespaced && !*i->ns && (verb != VERB_LIST && verb != VERB_WATCH);
-    if (missing_namespace && (r->origin || !collection_of_all) && r->storage_prefix) {
+    if (missing_namespace && (r->origin || !collection_of_all || !r->storage_prefix)) {
         api_error_unknown_path(err);
         return false;
     }
     bool wants_name =
         verb == VERB_UPDATE || verb == VERB_PATCH || verb == VERB_DELETE || verb == VERB_GET;
     bool refuses_name = verb == VERB_CREATE && !*i->subresource;
-    if (!verb || !(verbs & verb) || (missing_namespace && r->storage_prefix) ||
+    if (!verb || !(verbs & verb) || missing_namespace ||
         (wants_name && !*i->name) || (refuses_name && *i->name)) {
         api_error_method_not_allowed(err);
         return false;
     }
-    return true;
+    return storage_scope_check(&req->scope, r, i->ns, i->name, err);
+}
+
+static void note_deprecation(struct api_request *req)
+{
+    api_warn(req, req->resource->deprecation);
+    api_annotate(req, "k8s.io/deprecated", "true");
+    if (req->resource->removed_release)
+        api_annotate(req, "k8s.io/removed-release", req->resource->removed_release);
 }
 
 static void dispatch(struct server_request *q, enum resource_verb verb)
@@ -291,16 +307,12 @@ static void serve_resource(struct server_request *q)
         return;
     }
     if (req->resource->deprecation)
-        api_warn(req, req->resource->deprecation);
+        note_deprecation(req);
     if (api_is_long_running(req)) {
         request_to_long_worker(q, run_handler);
         return;
     }
     if (verb != VERB_WATCH) { /* what lasts is not limited by its number */
-        if (!query_check_timeout(req->http, &err)) {
-            reply_error_done(q, err);
-            return;
-        }
         q->counted = verb == VERB_GET || verb == VERB_LIST ? READ_ONLY : MUTATING;
         int64_t limit = q->server->max_under_way[q->counted];
         if (health_under_way(q->counted, 1) > limit && limit &&
@@ -336,10 +348,7 @@ static struct server_request *new_request(struct api_server *s, struct httpd_req
     q->pub.started_us = time_monotonic_us();
     q->pub.accept = (struct api_accept){
         .form = FORM_OBJECT, .meta_version = "v1", .pretty = wants_pretty(http)};
-    bool query = *httpd_query_string(http) != 0;
-    request_info_parse(httpd_method(http), httpd_path(http),
-                       query ? httpd_query(http, "watch") : NULL,
-                       query ? httpd_query(http, "fieldSelector") : NULL, &q->pub.info);
+    request_info_parse(request_line_of(http), &q->pub.info);
     const char *encodings = httpd_header(http, "Accept-Encoding");
     q->pub.on_answer = note_answer;
     q->pub.on_body = note_body;
@@ -371,39 +380,69 @@ static bool check_body(const struct server_request *q, struct error **err)
     return false;
 }
 
+static void refuse_method(struct server_request *q)
+{
+    cleanup_error struct error *err = NULL;
+    api_error_method_not_allowed(&err);
+    reply_error_done(q, err);
+}
+
+static void serve_discovery(struct server_request *q)
+{
+    if (discovery_serve(&q->pub))
+        request_done(q);
+    else
+        reply_unknown_path_done(q);
+}
+
+static void serve_openapi(struct server_request *q)
+{
+    request_to_pool(q, q->server->documenting, run_openapi);
+}
+
+static void serve_token_issuer(struct server_request *q)
+{
+    if (token_issuer_serve(&q->pub))
+        request_done(q);
+    else
+        reply_unknown_path_done(q);
+}
+
+/* Each consumes the request, and does not block. */
+static void (*const route_handlers[ROUTE_COUNT])(struct server_request *) = {
+    [ROUTE_NONE] = reply_unknown_path_done,
+    [ROUTE_WRONG_METHOD] = refuse_method,
+    [ROUTE_RESOURCE] = serve_resource,
+    [ROUTE_DISCOVERY] = serve_discovery,
+    [ROUTE_OPENAPI] = serve_openapi,
+    [ROUTE_TOKEN_ISSUER] = serve_token_issuer,
+    [ROUTE_HEALTH] = health_serve_checks,
+    [ROUTE_VERSION] = health_serve_version,
+    [ROUTE_METRICS] = health_serve_metrics,
+    [ROUTE_HEALTH_METRICS] = health_serve_slis,
+    [ROUTE_INDEX] = health_serve_index,
+    [ROUTE_ZPAGE] = health_serve_zpage,
+    [ROUTE_FLOW_CONTROL_DUMP] = health_serve_flow_dump,
+    [ROUTE_FLOW] = flow_route_serve,
+    [ROUTE_NODE_TUNNEL] = nat_route_serve_tunnel,
+    [ROUTE_ADDRESSES] = nat_route_serve_addresses,
+};
+
 void request_route(struct server_request *q)
 {
     struct api_request *req = &q->pub;
     cleanup_error struct error *err = NULL;
     trace_step(q->trace, req->info.verb);
-    if (!check_body(q, &err)) {
+    bool has_deadline = req->info.is_resource && !same_text(req->info.verb, "watch") && !request_is_stream(&req->info);
+    if (!check_body(q, &err) || !query_check_path(req->http, &err) ||
+        (has_deadline && !query_check_timeout(req->http, &err))) {
         reply_error_done(q, err);
         return;
     }
-    if (aggregator_takes(req)) {
+    if (aggregator_takes(req))
         request_to_long_worker(q, run_aggregator);
-        return;
-    }
-    if (req->info.is_resource) {
-        serve_resource(q);
-        return;
-    }
-    if (flow_route_takes(req)) {
-        flow_route_serve(q);
-        return;
-    }
-    if (health_serve(q) || nat_route_serve(q))
-        return;
-    if (text_after(req->info.path, "/openapi/")) {
-        request_to_pool(q, q->server->documenting, run_openapi);
-        return;
-    }
-    if (discovery_serve(req) || token_issuer_serve(req)) {
-        request_done(q);
-        return;
-    }
-    api_error_unknown_path(&err);
-    reply_error_done(q, err);
+    else
+        route_handlers[req->info.route](q);
 }
 
 static void on_request(struct httpd_request *http, void *userdata)

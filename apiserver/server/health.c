@@ -171,25 +171,11 @@ static bool excluded(struct server_request *q, const char *name)
     return false;
 }
 
-/* The check that a path names: "" for all of them; NULL when the path is none of these. */
-static const char *check_of(const char *path, const char *endpoint)
+static const char *endpoint_of(const struct request_info *i, const char **check, unsigned *where)
 {
-    size_t n = strlen(endpoint);
-    if (strncmp(path, endpoint, n) != 0 || (path[n] && path[n] != '/'))
-        return NULL;
-    return path[n] ? path + n + 1 : "";
-}
-
-static const char *endpoint_of(const char *path, const char **check, unsigned *where)
-{
-    static const char *const endpoints[] = {"/livez", "/readyz", "/healthz"};
-    for (size_t i = 0; i < ARRAY_LEN(endpoints); i++) {
-        *check = check_of(path, endpoints[i]);
-        *where = i == 0 ? LIVE : i == 1 ? READY : LIVE | HEALTHZ;
-        if (*check)
-            return endpoints[i] + 1;
-    }
-    return NULL;
+    *check = i->rest + (*i->rest == '/');
+    *where = text_after(i->path, "/livez") ? LIVE : text_after(i->path, "/readyz") ? READY : LIVE | HEALTHZ;
+    return *where == LIVE ? "livez" : *where == READY ? "readyz" : "healthz";
 }
 
 static bool is_check_selected(struct server_request *q, size_t i, const char *only, unsigned where)
@@ -202,7 +188,7 @@ static void reply_checks(struct server_request *q, const struct error *store)
 {
     const char *only;
     unsigned where;
-    const char *endpoint = endpoint_of(q->pub.info.path, &only, &where);
+    const char *endpoint = endpoint_of(&q->pub.info, &only, &where);
     cleanup_buf struct buf b = {0};
     bool failed = false;
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
@@ -229,7 +215,7 @@ static void on_store_checked(void *userdata, const struct error *err)
     reply_checks(userdata, err);
 }
 
-static void reply_version(struct server_request *q)
+void health_serve_version(struct server_request *q)
 {
     /* Build metadata, not a pre-release: charts ask for ">= 1.2x". */
     char *text = mem_printf(
@@ -243,7 +229,7 @@ static void reply_version(struct server_request *q)
     request_done(q);
 }
 
-static void reply_metrics(struct server_request *q)
+void health_serve_metrics(struct server_request *q)
 {
     cleanup_resource_list const struct resource_list *all = resource_all();
     for (size_t i = 0; i < all->count; i++) {
@@ -272,7 +258,7 @@ static void reply_metrics(struct server_request *q)
 }
 
 /* "/": all paths that lead somewhere. */
-static void reply_index(struct server_request *q)
+void health_serve_index(struct server_request *q)
 {
     static const char *const fixed[] = {"/.well-known/openid-configuration",
                                         "/api",
@@ -337,12 +323,11 @@ static void reply_slis(void *userdata, const struct error *store)
 }
 
 /* Asks the store only if the answer depends on it. */
-static bool serve_checks(struct server_request *q)
+void health_serve_checks(struct server_request *q)
 {
     const char *only;
     unsigned where;
-    if (!endpoint_of(q->pub.info.path, &only, &where))
-        return false;
+    endpoint_of(&q->pub.info, &only, &where);
     bool known = !*only, asks = false;
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
         known |= is_check_offered(i, where) && !strcmp(checks[i].name, only);
@@ -355,43 +340,30 @@ static bool serve_checks(struct server_request *q)
     } else {
         reply_checks(q, NULL);
     }
-    return true;
 }
 
-static bool serve_flow_dump(struct server_request *q)
+void health_serve_flow_dump(struct server_request *q)
 {
-    const char *page = text_after(q->pub.info.path, "/debug/api_priority_and_fairness/");
     cleanup_buf struct buf table = {0};
-    if (!page || !q->server->flow_control ||
-        !flowcontrol_dump(page, httpd_query(q->pub.http, "includeRequestDetails"), &table))
-        return false;
-    reply_plain(q, 200, table.data);
-    return true;
+    if (q->server->flow_control &&
+        flowcontrol_dump(q->pub.info.rest + 1, httpd_query(q->pub.http, "includeRequestDetails"), &table))
+        reply_plain(q, 200, table.data);
+    else
+        reply_unknown_path_done(q);
 }
 
-static void reply_zpage(struct server_request *q)
+void health_serve_zpage(struct server_request *q)
 {
+    if (!zpages_has(q->pub.info.path)) {
+        reply_unknown_path_done(q);
+        return;
+    }
     struct zpage page = zpage_render(q->pub.info.path, httpd_header(q->pub.http, "Accept"));
     zpage_reply(&page, api_answered(&q->pub, page.status));
     request_done(q);
 }
 
-bool health_serve(struct server_request *q)
+void health_serve_slis(struct server_request *q)
 {
-    const char *path = q->pub.info.path;
-    if (serve_checks(q) || serve_flow_dump(q))
-        return true;
-    if (!strcmp(path, "/version") || !strcmp(path, "/version/"))
-        reply_version(q);
-    else if (!strcmp(path, "/metrics"))
-        reply_metrics(q);
-    else if (!strcmp(path, "/metrics/slis"))
-        storage_consistent(q->pub.storage, reply_slis, q);
-    else if (!strcmp(path, "/"))
-        reply_index(q);
-    else if (zpages_has(path))
-        reply_zpage(q);
-    else
-        return false;
-    return true;
+    storage_consistent(q->pub.storage, reply_slis, q);
 }

@@ -599,11 +599,12 @@ static void list_from_store(struct server_request *q)
     }
     for (size_t i = 0; i < count; i++) {
         bool full = l->options.limit && l->count == (size_t)l->options.limit;
-        if (!full && filter_matches(&l->filter, items[i])) {
+        bool matches = filter_matches(&l->filter, items[i]);
+        if (!full && matches) {
             add_item(l, items[i]);
             continue;
         }
-        remaining += full;
+        remaining += matches;
         stored_unref(items[i]);
     }
     free(items);
@@ -641,9 +642,8 @@ static bool list_prepare(struct server_request *q, struct list *l, struct error 
         return false;
     }
     return list_options_parse(http, false, &l->options, err) &&
-           filter_parse(req->resource, req->resource->namespaced ? req->info.ns : "",
-                        httpd_query(http, "labelSelector"), httpd_query(http, "fieldSelector"),
-                        &l->filter, err);
+           filter_of_request(req, &l->filter, err) &&
+           list_options_check_namespace(&l->options, l->filter.ns, err);
 }
 
 /* An exact revision that the cache is to reach first. */

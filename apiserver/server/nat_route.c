@@ -35,7 +35,7 @@ static void accept_tunnel(struct server_request *q)
     request_done(q);
 }
 
-static void serve_tunnel(struct server_request *q)
+void nat_route_serve_tunnel(struct server_request *q)
 {
     cleanup_error struct error *err = NULL;
     if (!node_of(&q->pub.user))
@@ -48,7 +48,7 @@ static void serve_tunnel(struct server_request *q)
         request_to_long_worker(q, accept_tunnel);
 }
 
-static void serve_addresses(struct server_request *q)
+void nat_route_serve_addresses(struct server_request *q)
 {
     cleanup_json cJSON *addresses = cJSON_CreateObject();
     json_set_str(addresses, "client", httpd_client_address(q->pub.http));
@@ -56,15 +56,4 @@ static void serve_addresses(struct server_request *q)
     char *text = json_text(addresses);
     httpd_reply_take(api_answered(&q->pub, 200), 200, "application/json", text, strlen(text));
     request_done(q);
-}
-
-bool nat_route_serve(struct server_request *q)
-{
-    if (same_text(q->pub.info.path, NODE_TUNNEL_PATH))
-        serve_tunnel(q);
-    else if (same_text(q->pub.info.path, CONNECTION_ADDRESSES_PATH))
-        serve_addresses(q);
-    else
-        return false;
-    return true;
 }

@@ -2,5 +2,6 @@
 #pragma once
 #include "apiserver/server/server.h"
 
-/* Does not block. Returns false for another path; otherwise it consumes q. */
-bool nat_route_serve(struct server_request *q);
+/* Each consumes q, and does not block. */
+void nat_route_serve_tunnel(struct server_request *q);
+void nat_route_serve_addresses(struct server_request *q);

@@ -71,6 +71,7 @@ void request_to_pool(struct server_request *q, struct workers *pool,
                      void (*fn)(struct server_request *));
 void request_to_long_worker(struct server_request *q, void (*fn)(struct server_request *));
 void reply_error_done(struct server_request *q, const struct error *err);
+void reply_unknown_path_done(struct server_request *q);
 void reply_too_many_done(struct server_request *q);
 /* Hands an authorized request to whoever serves its path. Does not block; consumes q. */
 void request_route(struct server_request *q);
@@ -109,9 +110,14 @@ void watches_stop(struct watches *w);       /* before httpd_stop: ends them all 
 void serve_watch(struct server_request *q); /* I/O thread; consumes q */
 
 /* --- health.c --- */
-/* /healthz, /livez, /readyz, /version, /metrics, /debug. False when the path is none of them; else
- * q is consumed. */
-bool health_serve(struct server_request *q);
+/* The handlers of routes (request/routes.h). Each consumes q, and does not block. */
+void health_serve_checks(struct server_request *q);
+void health_serve_version(struct server_request *q);
+void health_serve_metrics(struct server_request *q);
+void health_serve_slis(struct server_request *q);
+void health_serve_index(struct server_request *q);
+void health_serve_zpage(struct server_request *q);
+void health_serve_flow_dump(struct server_request *q);
 void health_count(const struct server_request *q); /* a request was answered */
 void health_init(void);
 /* One more, or one less (-1), request of a kind is under way. */

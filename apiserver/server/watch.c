@@ -340,8 +340,6 @@ static bool prepare_watch(struct server_request *q, struct watch_request *r, str
     w->accept = req->accept;
     w->is_websocket = httpd_wants_websocket(req->http);
     w->accept.protobuf &= !w->is_websocket;
-    w->ns = mem_strdup(req->resource->namespaced ? req->info.ns : "");
-    w->filter.ns = w->ns;
     w->cache = storage_cache(req->storage, req->resource);
     if (!w->cache) {
         api_error_method_not_allowed(err);
@@ -355,13 +353,9 @@ static bool prepare_watch(struct server_request *q, struct watch_request *r, str
     if (!list_options_parse(req->http, true, &r->options, err))
         return false;
     w->bookmarks = r->options.bookmarks;
-    const char *fields = httpd_query(req->http, "fieldSelector");
-    cleanup_free char *named = NULL;
-    if (*req->info.name && (!fields || !*fields)) /* the old path /watch/.../<name> */
-        fields = named = mem_printf("metadata.name=%s", req->info.name);
-    if (!filter_parse(req->resource, w->ns, httpd_query(req->http, "labelSelector"), fields,
-                      &w->filter, err))
+    if (!filter_of_request(req, &w->filter, err))
         return false;
+    w->filter.ns = w->ns = mem_strdup(w->filter.ns); /* it outlives the request */
     w->base.selection = filter_selection(&w->filter);
     return cache_require_loaded(w->cache, err);
 }

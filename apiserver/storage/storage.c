@@ -15,6 +15,7 @@
 #include "apiserver/storage/deferred.h"
 #include "apiserver/storage/observer.h"
 #include "apiserver/storage/packed.h"
+#include "apiserver/storage/scope.h"
 #include "apiserver/storage/stored_value.h"
 #include "common/json/json.h"
 #include "common/json/json_fields.h"
@@ -529,10 +530,10 @@ struct stored *storage_create(struct storage *s, const struct resource *r, const
                               int claim_count, struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
-    if (!c)
+    const char *ns = r->namespaced ? json_str(object, "metadata.namespace") : NULL;
+    if (!c || !storage_scope_check_write(r, ns, name_of(object), false, err))
         return NULL;
-    cleanup_free char *key = object_key(
-        c, r->namespaced ? json_str(object, "metadata.namespace") : NULL, name_of(object));
+    cleanup_free char *key = object_key(c, ns, name_of(object));
     cleanup_json cJSON *copy = NULL;
     object = empty_fields_view_stored(resource_stored(r)->type, object, &copy);
     cleanup_buf struct buf value = {0};
@@ -623,7 +624,7 @@ struct stored *storage_update(struct storage *s, const struct resource *r, const
                               const char *name, struct storage_update *u, struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
-    if (!c)
+    if (!c || !storage_scope_check_write(r, ns, name, u->is_side_effect, err))
         return NULL;
     cleanup_free char *key = object_key(c, ns, name);
     bool fresh = false;
@@ -730,7 +731,7 @@ struct stored *storage_delete(struct storage *s, const struct resource *r, const
                               struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
-    if (!c)
+    if (!c || !storage_scope_check_write(r, ns, name, false, err))
         return NULL;
     cleanup_free char *key = object_key(c, ns, name);
     bool fresh = false;
@@ -787,7 +788,7 @@ bool storage_delete_unreadable(struct storage *s, const struct resource *r, cons
                                const char *name, bool dry_run, struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
-    if (!c)
+    if (!c || !storage_scope_check_write(r, ns, name, false, err))
         return false;
     cleanup_free char *key = object_key(c, ns, name);
     struct current now = {0};
@@ -831,6 +832,8 @@ bool storage_range_at(struct storage *s, const struct resource *r, const char *n
         return false;
     cleanup_buf struct buf from = {0}, end = {0}, body = {0};
     cache_prefix(c, ns, &end);
+    if (after && !text_after(after, end.data))
+        return storage_scope_refuse(r, ns, NULL, err);
     end.data[end.len - 1]++;
     if (after)
         buf_add(&from, after, strlen(after) + 1); /* with its NUL: the next possible key */

@@ -31,7 +31,7 @@ static bool parse_int(struct write *w, const char *name, int64_t least, int64_t 
     *out = -1;
     if (!query_int(w->req->http, name, out, err))
         return false;
-    if (text && *text && *out < least)
+    if (text && *out < least)
         field_invalid_int(errors, PATH_ROOT(name), *out, "must be greater than %s",
                           least ? "0" : "or equal to 0");
     return true;

@@ -21,15 +21,9 @@ enum stream { EXEC, ATTACH, PORT_FORWARD };
  */
 static bool may_create(struct write *w, struct error **err)
 {
-    struct request_info *info = &w->req->info;
-    const char *verb = info->verb;
-    if (!strcmp(verb, "create") ||
-        !feature_enabled(FEATURE_AuthorizePodWebsocketUpgradeCreatePermission))
-        return true;
-    info->verb = "create";
-    bool ok = auth_authorize(w->req, err);
-    info->verb = verb;
-    return ok;
+    return same_text(w->req->info.verb, "create") ||
+           !feature_enabled(FEATURE_AuthorizePodWebsocketUpgradeCreatePermission) ||
+           write_may_create(w, err);
 }
 
 /* What kubelet and runtime speak. A client that asks only for another is refused, and may come again with SPDY. */

@@ -7,10 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include "apiserver/backend/clean_path.h"
+#include "apiserver/request/query.h"
 #include "apiserver/subresources/connect.h"
 #include "apiserver/subresources/html_links.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/path.h"
 #include "common/http/tunnel.h"
 
 /* RFC 9110 section 7.6.1: between two neighbours only. */
@@ -67,7 +70,8 @@ static void prepare_headers(struct transfer *t)
     cleanup_free char *chain =
         mem_printf("%s%s%s", before ? before : "", before ? ", " : "", from ? from : "");
     http_add_header(&t->headers, "X-Forwarded-For", chain);
-    http_add_header(&t->headers, "X-Forwarded-Uri", httpd_raw_path(http));
+    cleanup_free char *uri = escape_url_path(t->passage.req->info.path);
+    http_add_header(&t->headers, "X-Forwarded-Uri", uri);
     http_add_header(&t->headers, "X-Forwarded-Proto", "https");
     if (host)
         http_add_header(&t->headers, "X-Forwarded-Host", host);
@@ -201,35 +205,52 @@ static void pass_upgrade(struct api_request *req, const struct proxy_route *rout
 
 void proxy_forward(struct api_request *req, const struct proxy_route *route)
 {
+    cleanup_free char *path = escape_url_path(route->path);
+    cleanup_buf struct buf target = {0};
+    buf_adds(&target, path);
     const char *query = httpd_query_string(req->http);
-    cleanup_free char *path = mem_printf("%s%s%s", route->path, *query ? "?" : "", query);
-    if (tunnel_wanted(req->http))
-        pass_upgrade(req, route, path);
+    if (*query)
+        buf_addc(&target, '?');
+    if (route->trusts_us)
+        query_add_unambiguous(query, &target);
     else
-        pass_request(req, route, path);
+        buf_adds(&target, query);
+    if (tunnel_wanted(req->http))
+        pass_upgrade(req, route, target.data);
+    else
+        pass_request(req, route, target.data);
 }
 
 /* Relative links in a page at "/" need the slash. */
-static void redirect_to_root(struct write *w)
+static void redirect_to_root(struct write *w, const char *prefix)
 {
     struct httpd_request *http = w->req->http;
     const char *query = httpd_query_string(http);
-    cleanup_free char *to = mem_printf("%s/%s%s", httpd_raw_path(http), *query ? "?" : "", query);
+    cleanup_free char *to = mem_printf("%s/%s%s", prefix, *query ? "?" : "", query);
     httpd_add_header(http, "Location", to);
     httpd_reply(api_answered(w->req, 301), 301, NULL, "", 0);
 }
 
+/* What admission sees and the backend gets. As in Kubernetes, it has no empty or dot segments. */
+static char *proxied_path(const char *rest)
+{
+    cleanup_free char *path = path_clean_absolute(rest);
+    bool ends_in_slash = path[1] && rest[strlen(rest) - 1] == '/';
+    return mem_printf("%s%s", path, ends_in_slash ? "/" : "");
+}
+
 void proxy_handle(struct write *w)
 {
-    struct httpd_request *http = w->req->http;
-    const char *raw = httpd_raw_path(http), *rest = proxy_rest(raw), *method = httpd_method(http);
-    if (!*rest && !tunnel_wanted(http) && (!strcmp(method, "GET") || !strcmp(method, "HEAD"))) {
-        redirect_to_root(w);
+    const struct request_info *info = &w->req->info;
+    cleanup_free char *own_part = mem_strndup(info->path, (size_t)(info->rest - info->path));
+    cleanup_free char *prefix = escape_url_path(own_part), *path = proxied_path(info->rest);
+    if (!*info->rest && !tunnel_wanted(w->req->http) && same_text(info->verb, "get")) {
+        redirect_to_root(w, prefix);
         return;
     }
     cleanup_error struct error *err = NULL;
     struct proxy_target target;
-    if (!admit_connection(w, proxy_rest(httpd_path(w->req->http)), &err)) {
+    if (!admit_connection(w, *info->rest ? path : "", &err)) {
         api_reply_error(w->req, err);
         return;
     }
@@ -238,12 +259,11 @@ void proxy_handle(struct write *w)
         proxy_target_clear(&target);
         return;
     }
-    cleanup_free char *prefix = *rest ? mem_strndup(raw, (size_t)(rest - raw)) : NULL;
     const struct backend *b =
         target.is_kubelet ? backend_kubelets(w->req->config) : backend_others();
     proxy_forward(w->req, &(struct proxy_route){.server = target.server,
-                                                .path = *rest ? rest : "/",
+                                                .path = path,
                                                 .backend = b,
-                                                .prefix = prefix});
+                                                .prefix = *info->rest ? prefix : NULL});
     proxy_target_clear(&target);
 }

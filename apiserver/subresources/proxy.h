@@ -16,14 +16,12 @@ struct proxy_name {
     char scheme[8], name[256], port[256];
 };
 bool proxy_name_parse(const char *text, struct proxy_name *out);
-/* What follows ".../NAME/proxy" in a path as it was sent; "" when nothing does. */
-const char *proxy_rest(const char *raw_path);
 /* May one connect to it? Not to this machine, nor to what is no address of a host. */
 bool proxy_address_allowed(const char *ip);
 
 /* Where a request is passed on to, and how. Strings are borrowed. */
 struct proxy_route {
-    const char *server, *path; /* the request's query is added */
+    const char *server, *path; /* the path is not escaped; the request's query is added */
     const char *unix_socket;   /* dialled instead of the server, or NULL; not for upgrades */
     const struct backend *backend;
     const char
@@ -33,6 +31,7 @@ struct proxy_route {
     bool (*withholds)(const struct api_request *req, const char *header);
     int timeout_ms; /* for the whole answer; 0: none */
     bool refuses_redirects;
+    bool trusts_us; /* to have authorized the query, which it must therefore read as we do */
 };
 /* Answers with what the server says, upgrades included. Blocks until that has ended. */
 void proxy_forward(struct api_request *req, const struct proxy_route *route);

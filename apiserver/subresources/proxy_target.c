@@ -37,22 +37,6 @@ bool proxy_name_parse(const char *text, struct proxy_name *out)
     return !scheme_len || !strcmp(out->scheme, "http") || !strcmp(out->scheme, "https");
 }
 
-const char *proxy_rest(const char *raw_path)
-{
-    /* api/v1/nodes/NAME/proxy, api/v1/namespaces/NS/pods/NAME/proxy */
-    size_t skip = 5, at = 0;
-    for (const char *p = raw_path; *p;) {
-        p += strspn(p, "/");
-        size_t n = strcspn(p, "/");
-        if (at == 2 && n == 10 && !strncmp(p, "namespaces", n))
-            skip = 7;
-        p += n;
-        if (++at == skip)
-            return p;
-    }
-    return "";
-}
-
 bool proxy_address_allowed(const char *ip)
 {
     struct in_addr v4;

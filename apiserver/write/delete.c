@@ -81,21 +81,22 @@ static bool from_query(const char *(*get)(void *, const char *), void *ctx,
                        struct delete_options *o, struct error **err)
 {
     const char *grace = get(ctx, "gracePeriodSeconds");
-    if (grace && *grace) {
+    if (grace) {
         char *end;
         errno = 0;
         o->grace = strtoll(grace, &end, 10);
-        if (*end || errno) {
+        if (!*grace || *end || errno) {
             api_error_bad_request(err, "strconv.ParseInt: parsing \"%s\": invalid syntax", grace);
             return false;
         }
         o->has_grace = true;
     }
     const char *propagation = get(ctx, "propagationPolicy");
-    if (propagation && *propagation)
-        o->propagation = mem_strdup(propagation);
+    o->propagation = mem_strdup(propagation);
+    o->uid = mem_strdup(get(ctx, "uid"));
+    o->resource_version = mem_strdup(get(ctx, "resourceVersion"));
     const char *orphan = get(ctx, "orphanDependents");
-    if (orphan && *orphan)
+    if (orphan)
         o->orphan_dependents = query_is_true(orphan);
     const char *unsafe = get(ctx, UNSAFE_DELETE_OPTION);
     o->is_unsafe = unsafe && *unsafe && query_is_true(unsafe);
@@ -521,8 +522,8 @@ void write_delete_collection(struct write *w)
     struct object_filter filter = {0};
     struct list_options page = {0};
     bool ok = list_options_parse(w->req->http, false, &page, &err) &&
-              filter_parse(w->r, w->ns, httpd_query(w->req->http, "labelSelector"),
-                           httpd_query(w->req->http, "fieldSelector"), &filter, &err) &&
+              filter_of_request(w->req, &filter, &err) &&
+              list_options_check_namespace(&page, w->ns, &err) &&
               delete_matching(w, &options, &page, &filter, items, &err);
     filter_clear(&filter);
     list_options_clear(&page);

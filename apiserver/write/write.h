@@ -93,7 +93,7 @@ struct object_view {
 /* PATCH as server-side apply (apply.c). view may be NULL. */
 void write_apply(struct write *w, const struct object_view *view);
 bool write_is_apply(struct write *w);
-/* A PUT or an apply that makes the object needs the right to create it. */
+/* May the user also create? A PUT or an apply that makes the object needs that right. */
 bool write_may_create(struct write *w, struct error **err);
 /* A change of the stored object: make() gives the whole new object in the client's form, from the
  * current one; it may be called more than once. NULL with an error stops. */

@@ -21,3 +21,14 @@ char *path_clean_absolute(const char *path)
         buf_addc(&out, '/');
     return buf_take(&out);
 }
+
+bool path_has_dot_segment(const char *path)
+{
+    for (const char *segment = path; *segment; segment += *segment == '/') {
+        size_t length = strcspn(segment, "/");
+        if ((length == 1 || length == 2) && strspn(segment, ".") == length)
+            return true;
+        segment += length;
+    }
+    return false;
+}

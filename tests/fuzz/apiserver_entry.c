@@ -29,8 +29,8 @@ static void read_as_configuration(const char *text)
         chain->base.free(&chain->base);
     cleanup_json cJSON *policy = audit_policy_parse(text, NULL);
     struct request_info info;
-    request_info_parse("GET", strlen(text) % 2 ? "/api/v1/nodes/n/status" : "/livez", NULL, NULL,
-                       &info);
+    const char *path = strlen(text) % 2 ? "/api/v1/nodes/n/status" : "/livez";
+    request_info_parse((struct request_line){.method = "GET", .path = path}, &info);
     audit_policy_evaluate(policy, NULL, &info);
     request_info_clear(&info);
 }

@@ -8,6 +8,7 @@
 #include "apiserver/server/server.h"
 #include "apiserver/subresources/proxy.h"
 #include "common/base/mem.h"
+#include "common/base/path.h"
 #include "common/http/httpd_internal.h"
 #include "common/json/json.h"
 #include "common/trace/otlp.h"
@@ -78,8 +79,6 @@ static void read_continue_token(const char *json)
 static void read_single_values(const char *text, bool watch)
 {
     struct proxy_name name;
-    const char *rest = proxy_rest(text);
-    assert(!*rest || (rest >= text && rest < text + strlen(text)));
     if (proxy_name_parse(text, &name))
         assert(*name.name && strlen(name.scheme) <= 5);
     proxy_address_allowed(text);
@@ -95,6 +94,25 @@ static void read_single_values(const char *text, bool watch)
     read_continue_token(text);
 }
 
+/* A resource's path that is served is exactly what its parts spell. */
+static void check_route(const struct request_info *i)
+{
+    assert(i->verb && i->path && i->resource && i->name && (!*i->rest || *i->rest == '/'));
+    if (i->route != ROUTE_RESOURCE)
+        return;
+    const char *verb = strstr(i->path, "/watch/") ? "/watch" : "";
+    const char *name = i->selected_name ? "" : i->name;
+    cleanup_free char *head =
+        mem_printf("/%s%s%s/%s", i->prefix, *i->group ? "/" : "", i->group, i->version);
+    cleanup_free char *tail = mem_printf(
+        "%s%s/%s%s%s%s%s", i->in_namespace ? "/namespaces/" : "", i->in_namespace ? i->ns : "",
+        i->resource, *name ? "/" : "", name, *i->subresource ? "/" : "", i->subresource);
+    cleanup_free char *plain = mem_printf("%s%s%s", head, tail, i->rest);
+    cleanup_free char *legacy = mem_printf("%s%s%s%s", head, verb, tail, i->rest);
+    assert(same_text(i->path, plain) || same_text(i->path, legacy));
+    assert(!path_has_dot_segment(head) && !path_has_dot_segment(tail) && !strstr(tail, "//"));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const char *const methods[] = {"GET",    "POST", "PUT",    "PATCH",
@@ -104,9 +122,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct api_request req = {.http = new_request(text)};
     cleanup_free char *path = mem_strdup(httpd_path(req.http)); /* with nothing behind its end */
     for (size_t i = 0; i < ARRAY_LEN(methods); i++) {
-        request_info_parse(methods[i], path, httpd_query(req.http, "watch"),
-                           httpd_query(req.http, "fieldSelector"), &req.info);
-        assert(req.info.verb && req.info.path && req.info.resource && req.info.name);
+        struct request_line line = request_line_of(req.http);
+        line.method = methods[i];
+        line.path = path;
+        request_info_parse(line, &req.info);
+        check_route(&req.info);
         request_verb(req.info.verb);
         request_is_stream(&req.info);
         if (i == size % ARRAY_LEN(methods))

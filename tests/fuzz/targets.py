@@ -13,7 +13,7 @@ EXPOSED = {
     "common_httpd": "common/http/httpd_http1_*.c common/http/httpd_request.c common/http/http_reader.c",
     "common_httpd_http2": "common/http/httpd_http2*.c",
     "common_values": "common/json/json_parse.c common/base/base64.c common/api/selector.c",
-    "apiserver_request": "apiserver/request/request_info.c apiserver/request/accept.c apiserver/request/query.c apiserver/request/list_options.c"
+    "apiserver_request": "apiserver/request/request_info.c apiserver/request/routes.c apiserver/request/accept.c apiserver/request/query.c apiserver/request/list_options.c"
     " apiserver/auth/impersonate.c common/base/duration.c apiserver/audit/event.c:source_addresses,audit_event_new"
     " common/trace/otlp.c:parse_hex,traceparent_parse",
     "apiserver_token": "apiserver/auth/jwt.c apiserver/auth/oidc.c:is_for_audience,check_token",

@@ -59,7 +59,7 @@ static cJSON *component_status(const struct component *c, struct storage *storag
 /* They have no labels. */
 static bool selects_unlabelled(const char *text, struct error **err)
 {
-    if (!text || !*text)
+    if (!*text)
         return true;
     struct label_selector *selector = label_selector_parse(text, err);
     bool selects = selector && label_selector_matches_flat(selector, (const char *[]){NULL});
@@ -71,7 +71,7 @@ static void read_component_statuses(struct write *w)
 {
     cleanup_error struct error *err = NULL;
     bool single = !strcmp(w->req->info.verb, "get");
-    bool selected = single || selects_unlabelled(httpd_query(w->req->http, "labelSelector"), &err);
+    bool selected = single || selects_unlabelled(w->req->info.label_selector, &err);
     cleanup_json cJSON *list = new_object("ComponentStatusList");
     cJSON *items = json_ensure_array(list, "items");
     for (size_t i = 0; selected && i < ARRAY_LEN(components); i++)

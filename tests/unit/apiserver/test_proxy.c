@@ -43,18 +43,6 @@ START_TEST(too_long_names)
 }
 END_TEST
 
-START_TEST(what_follows_in_the_path)
-{
-    ck_assert_str_eq(proxy_rest("/api/v1/nodes/n/proxy"), "");
-    ck_assert_str_eq(proxy_rest("/api/v1/nodes/n/proxy/"), "/");
-    ck_assert_str_eq(proxy_rest("/api/v1/nodes/n/proxy/a%2Fb/../c"), "/a%2Fb/../c");
-    ck_assert_str_eq(proxy_rest("/api/v1/namespaces/x/pods/p/proxy/proxy//q"), "/proxy//q");
-    ck_assert_str_eq(proxy_rest("//api/v1/namespaces/x/services/http:s:80/proxy/"), "/");
-    ck_assert_str_eq(proxy_rest("/api"), "");
-    ck_assert_str_eq(proxy_rest(""), "");
-}
-END_TEST
-
 START_TEST(addresses)
 {
     static const char *const good[] = {"10.244.1.2", "192.168.0.1", "8.8.8.8", "fd00::1"};
@@ -74,7 +62,6 @@ int main(void)
     TCase *t = tcase_create("proxy");
     tcase_add_loop_test(t, names_with_scheme_and_port, 0, (int)ARRAY_LEN(names));
     tcase_add_test(t, too_long_names);
-    tcase_add_test(t, what_follows_in_the_path);
     tcase_add_test(t, addresses);
     suite_add_tcase(s, t);
     return suite_run(s);

@@ -39,7 +39,7 @@ static const struct {
     {"GET", "/api/v1/namespaces/other/pods", "true", "metadata.name=foo", true, "watch", "", "v1",
      "other", "pods", "", "foo", ""},
     {"GET", "/api/v1/nodes/n1/proxy/a/b//c", NULL, NULL, true, "get", "", "v1", "", "nodes",
-     "proxy", "n1", "a/b//c"},
+     "proxy", "n1", "/a/b//c"},
     {"POST", "/api/v1/namespaces/other/pods", NULL, NULL, true, "create", "", "v1", "other", "pods",
      "", "", ""},
     {"POST", "/api/v1/namespaces/other/pods/foo/binding", NULL, NULL, true, "create", "", "v1",
@@ -50,13 +50,13 @@ static const struct {
      "apps", "v1", "other", "deployments", "", "", ""},
     {"DELETE", "/apis/apps/v1/namespaces/other/deployments/foo", NULL, NULL, true, "delete", "apps",
      "v1", "other", "deployments", "", "foo", ""},
-    {"GET", "/apis/apps/v1/", NULL, NULL, false, "get", "", "", "", "", "", "", ""},
-    {"GET", "/api/v1", NULL, NULL, false, "get", "", "", "", "", "", "", ""},
-    {"GET", "/apis/apps", NULL, NULL, false, "get", "", "", "", "", "", "", ""},
+    {"GET", "/apis/apps/v1/", NULL, NULL, false, "get", "apps", "v1", "", "", "", "", "/"},
+    {"GET", "/api/v1", NULL, NULL, false, "get", "", "v1", "", "", "", "", ""},
+    {"GET", "/apis/apps", NULL, NULL, false, "get", "apps", "", "", "", "", "", ""},
     {"POST", "/healthz", NULL, NULL, false, "post", "", "", "", "", "", "", ""},
     {"GET", "/", NULL, NULL, false, "get", "", "", "", "", "", "", ""},
     {"GET", "", NULL, NULL, false, "get", "", "", "", "", "", "", ""},
-    {"GET", "//api//v1//pods//", NULL, NULL, true, "list", "", "v1", "", "pods", "", "", ""},
+    {"GET", "/api/v1/pods//", NULL, NULL, true, "list", "", "v1", "", "pods", "", "", "//"},
     {"BREW", "/api/v1/namespaces/a/pods/b", NULL, NULL, true, "", "", "v1", "a", "pods", "", "b",
      ""},
 };
@@ -64,7 +64,7 @@ static const struct {
 START_TEST(test_request_info)
 {
     struct request_info i;
-    request_info_parse(cases[_i].method, cases[_i].path, cases[_i].watch, cases[_i].fields, &i);
+    request_info_parse((struct request_line){cases[_i].method, cases[_i].path, cases[_i].watch, cases[_i].fields, NULL}, &i);
     ck_assert_int_eq(i.is_resource, cases[_i].is_resource);
     ck_assert_str_eq(i.path, cases[_i].path);
     ck_assert_str_eq(i.verb, cases[_i].verb);
@@ -86,8 +86,8 @@ START_TEST(test_long_paths)
     buf_adds(&b, "/api/v1/nodes/n/proxy");
     for (int n = 0; n < 3000; n++)
         buf_adds(&b, "/x");
-    request_info_parse("GET", b.data, NULL, NULL, &i);
-    ck_assert_str_eq(i.rest, b.data + strlen("/api/v1/nodes/n/proxy/"));
+    request_info_parse((struct request_line){.method = "GET", .path = b.data}, &i);
+    ck_assert_str_eq(i.rest, b.data + strlen("/api/v1/nodes/n/proxy"));
     request_info_clear(&i);
 }
 END_TEST
