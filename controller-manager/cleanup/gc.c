@@ -96,22 +96,30 @@ static const struct api_resource *resource_of(struct gc *gc, const char *api_ver
     return found;
 }
 
-/* The path of an object; NULL while its kind is not known. An owner that is only known from a
- * reference is looked for in the version that this names, so it is never found to be gone if that
- * version is not served. *namespaced may be NULL. */
+static bool is_kind_known(struct gc *gc, const char *api_version, const char *kind)
+{
+    pthread_mutex_lock(&gc->lock);
+    bool is_known = resource_of(gc, api_version, kind) != NULL;
+    pthread_mutex_unlock(&gc->lock);
+    return is_known;
+}
+
+/* The path of an object; NULL while discovery does not list its kind. An owner that is only known
+ * from a reference is looked for in the version that this names. Any user can write that version,
+ * so discovery must list it too. *namespaced may be NULL. */
 static char *path_of(struct gc *gc, const struct item *item, bool *namespaced)
 {
     char *path = NULL;
     pthread_mutex_lock(&gc->lock);
     const struct api_resource *r = resource_of(gc, item->api_version, item->kind);
-    if (r) {
-        path = kube_path_new(item->is_virtual ? item->api_version : r->api_version, r->resource,
-                             r->namespaced ? item->ns : NULL, item->name, NULL);
+    const char *api_version = r && !item->is_virtual ? r->api_version : item->api_version;
+    if (r && api_resource_is_served(&gc->resources, api_version, r->resource)) {
+        path = kube_path_new(api_version, r->resource, r->namespaced ? item->ns : NULL, item->name, NULL);
         if (namespaced)
             *namespaced = r->namespaced;
     }
     pthread_mutex_unlock(&gc->lock);
-    if (!r)
+    if (!path)
         log_debug(2, "Unknown kind in an owner reference", "apiVersion", item->api_version, "kind", item->kind);
     return path;
 }
@@ -188,7 +196,7 @@ static enum owner_state classify_owner(struct gc *gc, const struct item *item, c
         .api_version = api_version, .kind = kind, .ns = item->ns, .name = (char *)name, .is_virtual = true};
     cleanup_free char *path = path_of(gc, &named, &namespaced);
     if (!path) /* the objects of a deleted CRD cannot be asked for */
-        return absent == GC_SEEN_DELETED ? OWNER_DANGLING : OWNER_UNKNOWN;
+        return absent == GC_SEEN_DELETED && !is_kind_known(gc, api_version, kind) ? OWNER_DANGLING : OWNER_UNKNOWN;
     if (namespaced && !*item->ns)
         return OWNER_INVALID; /* a cluster-scoped object cannot have a namespaced owner: hands off
                                */

@@ -192,6 +192,13 @@ static void remove_from_owner(struct gc_graph *g, struct gc_edge *e)
     e->next = e->previous = NULL;
 }
 
+/* A dependent in another namespace is not the owner's, and must not be able to keep it. */
+static bool holds_up(const struct gc_edge *e, const struct gc_node *owner)
+{
+    const char *ns = e->dependent->ns;
+    return e->reference->blocks && (!*owner->ns || !*ns || !strcmp(owner->ns, ns));
+}
+
 /* The last dependent that held up its owner's deletion wakes the owner. As in Kubernetes, those that
  * came late are deleted when another one goes. */
 static void wake_unblocked_owner(struct gc_graph *g, const char *owner_uid)
@@ -204,7 +211,7 @@ static void wake_unblocked_owner(struct gc_graph *g, const char *owner_uid)
             enqueue_node(g, e->dependent, GC_LOOK_DELETE);
     owner->has_late_dependents = false;
     for (const struct gc_edge *e = owner->dependents; e; e = e->next)
-        if (e->reference->blocks)
+        if (holds_up(e, owner))
             return;
     enqueue_node(g, owner, GC_LOOK_DELETE);
 }
@@ -391,7 +398,7 @@ size_t gc_graph_blocking_dependents(const struct gc_node *node, struct gc_node *
 {
     size_t count = 0;
     for (const struct gc_edge *e = node->dependents; e; e = e->next) {
-        if (!e->reference->blocks)
+        if (!holds_up(e, node))
             continue;
         if (count < max)
             out[count] = e->dependent;

@@ -31,7 +31,11 @@ static void add_resources(struct api_resources *out, const char *api_version, co
     {
         const char *name = json_str_or(r, "name", ""), *kind = json_str_or(r, "kind", "");
         const char *slash = strchr(api_version, '/');
-        if (!*name || !*kind || strchr(name, '/') || (slash && is_known(out, api_version, name)))
+        if (!*name || !*kind || strchr(name, '/'))
+            continue;
+        cleanup_free char *key = mem_printf("%s/%s", api_version, name);
+        strmap_add(&out->served, key);
+        if (slash && is_known(out, api_version, name))
             continue;
         ARRAY_GROW(out->items, out->count);
         out->items[out->count++] = (struct api_resource){
@@ -112,6 +116,11 @@ const struct api_resources *discovery_recall(struct discovery *d, struct kube_cl
 
 void api_resources_keep_failed(struct api_resources *found, const struct api_resources *known)
 {
+    for (const struct strmap_entry *e = known->served.first; e; e = e->next) {
+        cleanup_free char *api_version = mem_strndup(e->key, (size_t)(strrchr(e->key, '/') - e->key));
+        if (strmap_has(&found->failed_versions, api_version))
+            strmap_add(&found->served, e->key);
+    }
     for (size_t i = 0; i < known->count; i++) {
         struct api_resource r = known->items[i];
         if (!strmap_has(&found->failed_versions, r.api_version) ||
@@ -137,7 +146,15 @@ void api_resources_clear(struct api_resources *r)
     free(r->items);
     error_free(r->failed);
     strmap_clear(&r->failed_versions, NULL);
+    strmap_clear(&r->served, NULL);
     *r = (struct api_resources){0};
+}
+
+bool api_resource_is_served(const struct api_resources *r, const char *api_version,
+                            const char *resource)
+{
+    cleanup_free char *key = mem_printf("%s/%s", api_version, resource);
+    return strmap_has(&r->served, key);
 }
 
 const struct api_resource *api_resource_of_kind(const struct api_resources *r,

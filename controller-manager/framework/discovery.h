@@ -17,6 +17,7 @@ struct api_resources {
                              nonetheless */
     int failed_count;
     struct strmap failed_versions; /* their apiVersions */
+    struct strmap served;          /* "APIVERSION/RESOURCE", in every version */
 };
 /* False when nothing could be learned. Subresources are left out. Free with ..._clear. */
 bool discover_resources(struct kube_client *client, struct api_resources *out, struct error **err);
@@ -34,6 +35,9 @@ struct discovery {
 const struct api_resources *discovery_recall(struct discovery *d, struct kube_client *client,
                                              int64_t max_age_ms, struct error **err);
 
+/* Whether discovery lists the resource in exactly this version. */
+bool api_resource_is_served(const struct api_resources *r, const char *api_version,
+                            const char *resource);
 /* By kind, of this very version or else of the same group; NULL if none. */
 const struct api_resource *api_resource_of_kind(const struct api_resources *r,
                                                 const char *api_version, const char *kind);

@@ -329,10 +329,15 @@ static bool cluster_fail(struct httpd_request *r)
     return true;
 }
 
+/* Sees every request first, on the server's threads. Set it before the controllers start. */
+static void (*cluster_observer)(struct httpd_request *r);
+
 static void cluster_handle(struct httpd_request *r, void *userdata)
 {
     struct fake_api *a = userdata;
     struct fake_path p;
+    if (cluster_observer)
+        cluster_observer(r);
     if (cluster_refuse(r, cluster_unserved, 404) || cluster_refuse(r, cluster_unavailable, 503) ||
         cluster_fail(r))
         return;

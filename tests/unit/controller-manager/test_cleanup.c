@@ -140,6 +140,54 @@ START_TEST(the_namespaced_owner_of_a_cluster_scoped_object_is_not_looked_for)
 }
 END_TEST
 
+/* Each reference has "bait" in a place that must never reach the API. */
+static const char *const bad_references[] = {
+    "'apiVersion':'v1%2Fnamespaces%2Fy%2Fsecrets%2Fbait?','kind':'Node','name':'n'",
+    "'apiVersion':'v1%2Fbait?watch=1&','kind':'node','name':'n'",
+    "'apiVersion':'apps/bait','kind':'Deployment','name':'n'",
+    "'apiVersion':'apps/v1#','kind':'Deployment','name':'bait'",
+    "'apiVersion':'museum.example/v2','kind':'Relic','name':'bait'", /* only v1 has it */
+};
+static atomic_int baits_taken;
+
+static void count_baits(struct httpd_request *r)
+{
+    baits_taken += strstr(httpd_path(r), "bait") || strstr(httpd_path(r), "/deployments/") ||
+                   strstr(httpd_query_string(r), "bait");
+}
+
+START_TEST(a_bad_owner_reference_is_not_requested_and_harms_nothing_else)
+{
+    struct cluster *c = new_cluster();
+    cluster_observer = count_baits;
+    for (size_t i = 0; i < ARRAY_LEN(bad_references); i++) {
+        cleanup_free char *key = mem_printf("x/bad-%zu", i);
+        add(c, MAPS, key, "{'kind':'ConfigMap','metadata':{'ownerReferences':[{%s,'uid':'u%zu'}]}}",
+            bad_references[i], i);
+    }
+    start_collector(c);
+    fake_consistently(baits_taken == 0 &&
+                      cluster_count(c, MAPS, "x") == (int)ARRAY_LEN(bad_references));
+    depends_on(c, "y/garbage", "y/absent");
+    fake_eventually(!exists(c, SECRETS, "y/garbage"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(a_dependent_in_another_namespace_does_not_block_a_foreground_deletion)
+{
+    struct cluster *c = new_cluster();
+    add_map(c, "y/owner", "");
+    depends_on(c, "y/child", "y/owner");
+    depends_on(c, "x/stranger", "y/owner");
+    change(c, SECRETS, "x/stranger", "{'metadata':{" HELD "}}");
+    start_collector(c);
+    request_deletion(c, MAPS, "y/owner", "Foreground");
+    fake_eventually(!exists(c, MAPS, "y/owner") && !exists(c, SECRETS, "y/child"));
+    cluster_free(c);
+}
+END_TEST
+
 START_TEST(objects_that_own_each_other_are_deleted)
 {
     struct cluster *c = new_cluster();
@@ -449,6 +497,8 @@ int main(void)
     tcase_add_test(t, an_object_goes_when_it_has_no_owner_left);
     tcase_add_test(t, a_foreground_deletion_waits_only_for_dependents_that_block_it);
     tcase_add_test(t, the_namespaced_owner_of_a_cluster_scoped_object_is_not_looked_for);
+    tcase_add_test(t, a_bad_owner_reference_is_not_requested_and_harms_nothing_else);
+    tcase_add_test(t, a_dependent_in_another_namespace_does_not_block_a_foreground_deletion);
     tcase_add_test(t, objects_that_own_each_other_are_deleted);
     tcase_add_test(t, a_dependent_is_deleted_as_its_own_finalizer_says);
     tcase_add_loop_test(t, the_collector_repeats_a_failed_request_before_it_goes_on, 0,
