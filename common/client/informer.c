@@ -231,14 +231,8 @@ static void enter_arena(const struct informer *i)
 
 static void add_selectors(const struct informer *i, struct buf *path)
 {
-    if (i->label_selector) {
-        buf_adds(path, "&labelSelector=");
-        buf_add_urlencoded(path, i->label_selector);
-    }
-    if (i->field_selector) {
-        buf_adds(path, "&fieldSelector=");
-        buf_add_urlencoded(path, i->field_selector);
-    }
+    kube_query(path, "labelSelector", i->label_selector);
+    kube_query(path, "fieldSelector", i->field_selector);
 }
 
 struct listing {
@@ -335,7 +329,7 @@ static bool list(struct informer *i, struct error **err)
     if (i->list_consistent)
         buf_adds(&path, "?limit=0");
     else
-        buf_printf(&path, "?resourceVersion=%s", *i->resource_version ? i->resource_version : "0");
+        kube_query(&path, "resourceVersion", *i->resource_version ? i->resource_version : "0");
     add_selectors(i, &path);
     struct listing l = {.informer = i, .saved = i->saved};
     const struct json_list_handlers handlers = {on_list_head, on_list_item, &l};
@@ -457,8 +451,9 @@ static bool watch(struct informer *i, struct error **err)
 {
     cleanup_buf struct buf path = {0};
     kube_path(&path, i->used_version, i->resource, i->ns, NULL, NULL);
-    buf_printf(&path, "?watch=true&allowWatchBookmarks=true&resourceVersion=%s&timeoutSeconds=%d",
-               i->resource_version, WATCH_MIN_S + (int)(rand_r(&i->seed) % WATCH_MIN_S));
+    buf_adds(&path, "?watch=true&allowWatchBookmarks=true");
+    kube_query(&path, "resourceVersion", i->resource_version);
+    buf_printf(&path, "&timeoutSeconds=%d", WATCH_MIN_S + (int)(rand_r(&i->seed) % WATCH_MIN_S));
     add_selectors(i, &path);
     i->heard = false;
     bool ok = kube_stream_quiet(i->client, path.data, on_watch_line, i, &i->stop, SILENCE_MAX_MS, err);

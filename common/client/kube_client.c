@@ -126,33 +126,6 @@ bool kube_client_server_certificate(struct kube_client *c, struct buf *out, stru
     return to != NULL;
 }
 
-/* --- paths --- */
-
-void kube_path(struct buf *b, const char *api_version, const char *resource, const char *ns, const char *name,
-               const char *subresource)
-{
-    buf_printf(b, "/%s/%s", strchr(api_version, '/') ? "apis" : "api", api_version);
-    if (ns && *ns) {
-        buf_adds(b, "/namespaces/");
-        buf_add_urlencoded(b, ns);
-    }
-    buf_printf(b, "/%s", resource);
-    if (name && *name) {
-        buf_addc(b, '/');
-        buf_add_urlencoded(b, name);
-    }
-    if (subresource && *subresource)
-        buf_printf(b, "/%s", subresource);
-}
-
-char *kube_path_new(const char *api_version, const char *resource, const char *ns, const char *name,
-                    const char *subresource)
-{
-    struct buf b = {0};
-    kube_path(&b, api_version, resource, ns, name, subresource);
-    return buf_take(&b);
-}
-
 /* --- errors --- */
 
 /* metav1.StatusReason values; errors point into this table. */
@@ -296,6 +269,8 @@ static bool server_is_ready(void *client, const char *server, int timeout_ms, in
 static bool send_with_failover(struct kube_client *c, struct http_request q, const char *path_and_query,
                                struct http_response *answer, struct error **err)
 {
+    if (!kube_path_check(path_and_query, err))
+        return false;
     int64_t deadline_ms = q.timeout_ms ? time_monotonic_ms() + q.timeout_ms : 0;
     for (;;) {
         cleanup_kube_server struct kube_server *server = kube_servers_current(c->servers);

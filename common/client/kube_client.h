@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include "common/base/buf.h"
 #include "common/base/error.h"
+#include "common/client/kube_path.h"
 
 struct kube_client;
 
@@ -45,14 +46,6 @@ void kube_client_free(struct kube_client *c);
 void kube_client_reconnect(struct kube_client *c);
 /* Connects to the API server and appends its certificate (DER); nothing if it uses no TLS. */
 bool kube_client_server_certificate(struct kube_client *c, struct buf *out, struct error **err);
-
-/* Where an object lives: kube_path(&b, "apps/v1", "deployments", "default", "web", "status").
- * api_version "v1" goes under /api, all others under /apis. ns, name and subresource may be NULL.
- */
-void kube_path(struct buf *b, const char *api_version, const char *resource, const char *ns,
-               const char *name, const char *subresource);
-char *kube_path_new(const char *api_version, const char *resource, const char *ns, const char *name,
-                    const char *subresource); /* caller frees */
 
 /* One request. method: "GET", "POST", "PUT", "PATCH", "DELETE". body may be NULL. content_type NULL
  * means "application/json" (patches: "application/merge-patch+json",

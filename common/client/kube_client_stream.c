@@ -307,6 +307,8 @@ static bool stream(struct kube_client *c, const char *path_and_query,
                    bool (*on_line)(void *userdata, const char *line, size_t len), void *userdata,
                    const volatile bool *stop, int poll_ms, int idle_timeout_ms, struct error **err)
 {
+    if (!kube_path_check(path_and_query, err))
+        return false;
     struct stream s = {.on_line = on_line,
                        .userdata = userdata,
                        .last_data_ms = time_monotonic_ms(),

@@ -27,7 +27,7 @@ bool served_is_missing(struct kube_client *client, const char *api_version, cons
     if (failure->code != 403 || !strchr(api_version, '/'))
         return failure->code == 404;
     /* Authorization comes before routing, and a server's roles omit what it does not serve. */
-    cleanup_free char *path = mem_printf("/apis/%s", api_version);
+    cleanup_free char *path = kube_path_new(api_version, NULL, NULL, NULL, NULL);
     cleanup_error struct error *err = NULL;
     cleanup_json cJSON *list = kube_get(client, path, &err);
     if (json_find(json_get(list, "resources"), "name", resource))

@@ -114,8 +114,9 @@ struct kube_object *object_cache_get(struct object_cache *c, const char *resourc
     const char *version = strcmp(resource, "csidrivers") == 0 ? "storage.k8s.io/v1" : "v1";
     cleanup_free char *path = kube_path_new(version, resource, ns, name, NULL);
     struct error *failure = NULL;
-    struct kube_object *o = object_cache_get_path(c, path, max_age_ms, &failure);
-    if (failure && failure->code == 404) {
+    bool can_exist = kube_path_check(path, NULL); /* an optional reference may have any name */
+    struct kube_object *o = can_exist ? object_cache_get_path(c, path, max_age_ms, &failure) : NULL;
+    if (!can_exist || (failure && failure->code == 404)) {
         error_free(failure);
         error_set(err, 404, "NotFound", "%.*s \"%s\" not found", (int)strlen(resource) - 1,
                   resource, name ? name : "");

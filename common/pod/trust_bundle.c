@@ -1,4 +1,5 @@
 #include "common/pod/trust_bundle.h"
+#include "common/client/kube_path.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/tls/pem_certificates.h"
@@ -8,12 +9,11 @@
 static struct kube_object *list_bundles(struct object_cache *cache, const char *field,
                                         const char *value, int64_t max_age_ms, struct error **err)
 {
-    static const char *const versions[] = {"v1", "v1beta1"};
+    static const char *const versions[] = {"certificates.k8s.io/v1", "certificates.k8s.io/v1beta1"};
     for (size_t i = 0; i < ARRAY_LEN(versions); i++) {
         cleanup_buf struct buf path = {0};
-        buf_printf(&path, "/apis/certificates.k8s.io/%s/clustertrustbundles?fieldSelector=%s%%3D",
-                   versions[i], field);
-        buf_add_urlencoded(&path, value);
+        kube_path(&path, versions[i], "clustertrustbundles", NULL, NULL, NULL);
+        kube_query_field(&path, field, value);
         struct error *failure = NULL;
         struct kube_object *list = object_cache_get_path(cache, path.data, max_age_ms, &failure);
         if (list)

@@ -57,9 +57,10 @@ static bool sync_bundles(struct controller *c, const char *key, struct error **e
     if (!p->wanted)
         return true;
     const char *api = informer_api_version(p->bundles);
-    cleanup_free char *query =
-        mem_printf("/apis/%s/" BUNDLES "?fieldSelector=spec.signerName%%3D" SIGNER, api);
-    cleanup_json cJSON *list = kube_get(c->client, query, err);
+    cleanup_buf struct buf query = {0};
+    kube_path(&query, api, BUNDLES, NULL, NULL, NULL);
+    kube_query_field(&query, "spec.signerName", SIGNER);
+    cleanup_json cJSON *list = kube_get(c->client, query.data, err);
     const cJSON *bundle, *existing = NULL;
     cJSON_ArrayForEach (bundle, json_get(list, "items"))
         if (json_equal_at(bundle, p->wanted, "metadata.name"))

@@ -78,11 +78,12 @@ static cJSON *list_retrying(struct kube_client *client, const char *query, struc
  * caller's; NULL again after the last page. */
 static cJSON *next_page(struct pass *p, const struct api_resource *r, int limit, char **token)
 {
-    cleanup_free char *path = kube_path_new(r->api_version, r->resource, p->ns, NULL, NULL);
-    cleanup_free char *query = mem_printf("%s?limit=%d%s%s", path, limit, *token ? "&continue=" : "",
-                                          *token ? *token : "");
+    cleanup_buf struct buf query = {0};
+    kube_path(&query, r->api_version, r->resource, p->ns, NULL, NULL);
+    buf_printf(&query, "?limit=%d", limit);
+    kube_query(&query, "continue", *token);
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *list = list_retrying(p->client, query, &e);
+    cleanup_json cJSON *list = list_retrying(p->client, query.data, &e);
     free(*token);
     *token = NULL;
     if (list) {

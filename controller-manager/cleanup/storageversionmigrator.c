@@ -89,8 +89,8 @@ static cJSON *list_page(struct controller *c, const struct api_resource *r, int 
 {
     cleanup_buf struct buf path = {0};
     kube_path(&path, r->api_version, r->resource, NULL, NULL, NULL);
-    buf_printf(&path, "?limit=%d&continue=", limit);
-    buf_add_urlencoded(&path, token);
+    buf_printf(&path, "?limit=%d", limit);
+    kube_query(&path, "continue", token);
     return kube_get_metadata(c->client, buf_str(&path), err);
 }
 

@@ -55,8 +55,7 @@ static void add_resources(struct api_resources *out, const char *api_version, co
 static void ask_group(struct kube_client *client, const char *api_version,
                       struct api_resources *out)
 {
-    cleanup_free char *path =
-        mem_printf("/%s/%s", strchr(api_version, '/') ? "apis" : "api", api_version);
+    cleanup_free char *path = kube_path_new(api_version, NULL, NULL, NULL, NULL);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *list = kube_get(client, path, &e);
     if (list) {

@@ -36,9 +36,7 @@ cJSON *get_or_list(struct kube_client *c, const char *path, struct error **err)
         return object;
     }
     error_free(e);
-    const char *name = strrchr(path, '/') + 1;
-    cleanup_free char *query =
-        mem_printf("%.*s?fieldSelector=metadata.name%%3D%s", (int)(name - 1 - path), path, name);
+    cleanup_free char *query = kube_path_as_list(path);
     cleanup_json cJSON *list = kube_get(c, query, err);
     object = cJSON_DetachItemFromArray(json_get(list, "items"), 0);
     if (list && !object)

@@ -348,8 +348,10 @@ static bool may_detach(struct controller *c, const cJSON *node, const char *key,
 static bool is_unwanted_now(struct controller *c, const char *node, const struct kube_object *va,
                             struct error **err)
 {
-    cleanup_free char *path = mem_printf("/api/v1/pods?fieldSelector=spec.nodeName%%3D%s", node);
-    cleanup_json cJSON *list = kube_get(c->client, path, err);
+    cleanup_buf struct buf path = {0};
+    kube_path(&path, "v1", "pods", NULL, NULL, NULL);
+    kube_query_field(&path, "spec.nodeName", node);
+    cleanup_json cJSON *list = kube_get(c->client, path.data, err);
     cleanup_wishes struct wishes wishes = {0};
     const cJSON *item;
     cJSON_ArrayForEach (item, json_get(list, "items")) {

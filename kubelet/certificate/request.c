@@ -88,10 +88,10 @@ static bool on_event(void *userdata, const char *line, size_t len)
 static bool wait_for_certificate(struct kube_client *client, const volatile bool *stop,
                                  struct outcome *o, struct error **err)
 {
-    cleanup_free char *path =
-        mem_printf(REQUESTS_PATH "?watch=true&fieldSelector=metadata.name%%3D%s&timeoutSeconds=%d",
-                   o->name, WATCH_SECONDS);
-    if (!kube_stream_quiet(client, path, on_event, o, stop, (WATCH_SECONDS + 30) * 1000, err))
+    cleanup_buf struct buf path = {0};
+    buf_printf(&path, REQUESTS_PATH "?watch=true&timeoutSeconds=%d", WATCH_SECONDS);
+    kube_query_field(&path, "metadata.name", o->name);
+    if (!kube_stream_quiet(client, path.data, on_event, o, stop, (WATCH_SECONDS + 30) * 1000, err))
         return false;
     if (o->failure)
         error_move(err, o->failure);

@@ -197,8 +197,10 @@ static bool poll_request(const struct sync *s, struct projection *p)
 {
     cleanup_buf struct buf path = {0};
     kube_path(&path, p->version, "podcertificaterequests", s->ns, NULL, NULL);
-    buf_printf(&path, "?fieldSelector=metadata.name%%3D%s,spec.nodeName%%3D%s", p->name,
-               json_str_or(s->node, "metadata.name", ""));
+    cleanup_buf struct buf selector = {0};
+    kube_selector_add(&selector, "metadata.name", "=", p->name);
+    kube_selector_add(&selector, "spec.nodeName", "=", json_str_or(s->node, "metadata.name", ""));
+    kube_query(&path, "fieldSelector", selector.data);
     cleanup_json cJSON *list = NULL;
     if (!kubelet_api_ask(s->api, "GET", path.data, NULL, &list, &p->failure))
         return false;

@@ -11,6 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 #include "common/base/buf.h"
+#include "common/client/kube_path.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -136,16 +137,15 @@ static void probe(struct dra_drivers *all, struct registration *r, int64_t now_m
     }
 }
 
-/* Deletes this node's slices that also match the terms, each of which begins with a comma. False:
- * it must be tried again. */
-static bool delete_slices(const struct dra_drivers *all, const char *terms)
+/* Deletes the slices that match the field selector. False: it must be tried again. */
+static bool delete_slices(const struct dra_drivers *all, const char *selector)
 {
-    cleanup_free char *path =
-        mem_printf("/apis/resource.k8s.io/v1/resourceslices?fieldSelector=spec.nodeName%%3D%s%s",
-                   all->node_name, terms);
+    cleanup_buf struct buf path = {0};
+    kube_path(&path, "resource.k8s.io/v1", "resourceslices", NULL, NULL, NULL);
+    kube_query(&path, "fieldSelector", selector);
     cleanup_error struct error *why = NULL;
     cleanup_json cJSON *answer =
-        all->api->request(all->api->userdata, "DELETE", path, NULL, NULL, &why);
+        all->api->request(all->api->userdata, "DELETE", path.data, NULL, NULL, &why);
     if (answer || why->code == 404) /* 404: the cluster does not serve this API */
         return true;
     log_debug(1, "Could not delete the ResourceSlices of absent drivers", "err",
@@ -156,8 +156,9 @@ static bool delete_slices(const struct dra_drivers *all, const char *terms)
 static bool wipe_unregistered(const struct dra_drivers *all)
 {
     cleanup_buf struct buf terms = {0};
+    kube_selector_add(&terms, "spec.nodeName", "=", all->node_name);
     for (const struct registration *r = all->newest; r; r = r->next)
-        buf_printf(&terms, ",spec.driver%%21%%3D%s", r->driver);
+        kube_selector_add(&terms, "spec.driver", "!=", r->driver);
     return delete_slices(all, buf_str(&terms));
 }
 
@@ -167,8 +168,10 @@ static bool wipe_if_last(const struct dra_drivers *all, const struct registratio
     for (const struct registration *r = all->newest; r; r = r->next)
         if (r != down && !r->expired && !strcmp(r->driver, down->driver))
             return true;
-    cleanup_free char *term = mem_printf(",spec.driver%%3D%s", down->driver);
-    return delete_slices(all, term);
+    cleanup_buf struct buf terms = {0};
+    kube_selector_add(&terms, "spec.nodeName", "=", all->node_name);
+    kube_selector_add(&terms, "spec.driver", "=", down->driver);
+    return delete_slices(all, buf_str(&terms));
 }
 
 bool dra_drivers_expire(struct dra_drivers *all, int64_t now_ms)

@@ -19,11 +19,7 @@ enum { DEFAULT_WINDOW_US = 60 * 1000000 };
 
 static void add_query(struct buf *path, const char *name, const char *value)
 {
-    if (!value || !*value)
-        return;
-    buf_addc(path, strchr(buf_str(path), '?') ? '&' : '?');
-    buf_printf(path, "%s=", name);
-    buf_add_urlencoded(path, value);
+    kube_query(path, name, value && *value ? value : NULL);
 }
 
 /* The metric's own selector, in its query form. */
@@ -151,8 +147,8 @@ bool metrics_of_resource(struct kube_client *c, const char *ns, const char *sele
 /* --- custom metrics --- */
 
 /* Adapters serve v1beta1, v1beta2 or both. */
-static bool begin_custom_path(struct kube_client *c, const char *ns, struct buf *path,
-                              struct error **err)
+static bool begin_custom_path(struct kube_client *c, const char *ns, const char *resource,
+                              struct buf *path, struct error **err)
 {
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *group = kube_get(c, "/apis/" CUSTOM, &e);
@@ -166,7 +162,8 @@ static bool begin_custom_path(struct kube_client *c, const char *ns, struct buf 
         }
         return false;
     }
-    buf_printf(path, "/apis/" CUSTOM "/%s/namespaces/%s/", version, ns);
+    cleanup_free char *api_version = mem_printf(CUSTOM "/%s", version);
+    kube_path(path, api_version, resource, ns, NULL, NULL);
     return true;
 }
 
@@ -176,15 +173,13 @@ static cJSON *get_custom(struct kube_client *c, const char *ns, const char *reso
                          struct error **err)
 {
     cleanup_buf struct buf path = {0};
-    if (!begin_custom_path(c, ns, &path, err))
+    if (!begin_custom_path(c, ns, resource ? resource : "metrics", &path, err))
         return NULL;
     cleanup_free char *request = mem_printf("%s." CUSTOM " %s", resource ? resource : "metrics",
                                             resource ? name : json_str_or(metric, "name", ""));
     if (resource)
-        buf_printf(&path, "%s/%s/", resource, name);
-    else
-        buf_adds(&path, "metrics/");
-    buf_add_urlencoded(&path, json_str_or(metric, "name", ""));
+        kube_path_add(&path, name);
+    kube_path_add(&path, json_str_or(metric, "name", ""));
     add_query(&path, "labelSelector", selector);
     if (!add_metric_selector(&path, "metricLabelSelector", metric, err))
         return NULL;
@@ -230,8 +225,7 @@ bool metric_external(struct kube_client *c, const char *ns, const cJSON *metric,
                      struct error **err)
 {
     cleanup_buf struct buf path = {0};
-    buf_printf(&path, "/apis/" EXTERNAL "/v1beta1/namespaces/%s/", ns);
-    buf_add_urlencoded(&path, json_str_or(metric, "name", ""));
+    kube_path(&path, EXTERNAL "/v1beta1", json_str_or(metric, "name", ""), ns, NULL, NULL);
     if (!add_metric_selector(&path, "labelSelector", metric, err))
         return false;
     cleanup_free char *request = mem_printf("%s." EXTERNAL, json_str_or(metric, "name", ""));

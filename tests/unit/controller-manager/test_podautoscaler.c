@@ -400,6 +400,27 @@ START_TEST(metrics_of_other_apis)
 }
 END_TEST
 
+/* The API accepts any text as the name of a described object. */
+START_TEST(a_described_object_cannot_lead_to_another_path)
+{
+    struct cluster *c = begin();
+    pthread_mutex_lock(&c->api->lock);
+    adapter_set(0, "/apis/custom.metrics.k8s.io",
+                "{\"preferredVersion\":{\"version\":\"v1beta2\"}}");
+    adapter_set(1, "/apis/custom.metrics.k8s.io/v1beta2/namespaces/x/pods/../../y/metrics/hits",
+                "{\"items\":[{\"value\":\"900\"}]}");
+    pthread_mutex_unlock(&c->api->lock);
+    add_target(c, "apps/v1/deployments", "Deployment", "web", 2);
+    add_autoscaler(c, "web", "apps/v1", "Deployment", "web",
+                   "{\"type\":\"Object\",\"object\":{\"describedObject\":{\"apiVersion\":\"v1\","
+                   "\"kind\":\"Pod\",\"name\":\"../../y/metrics\"},\"metric\":{\"name\":\"hits\"},"
+                   "\"target\":{\"type\":\"AverageValue\",\"averageValue\":\"300\"}}}");
+    fake_eventually(has_event(c, "\"../../y/metrics\": [may not contain '/']"));
+    ck_assert(replicas_are(c, "2"));
+    cluster_free(c);
+}
+END_TEST
+
 static void set_queue_length(struct cluster *c, int length)
 {
     cleanup_free char *answer = mem_printf("{\"items\":[{\"value\":\"%d\"}]}", length);
@@ -471,6 +492,7 @@ int main(void)
     tcase_add_test(t, a_scale_to_zero_during_a_look_stays);
     tcase_add_test(t, custom_resources_and_the_smallest_problem);
     tcase_add_test(t, metrics_of_other_apis);
+    tcase_add_test(t, a_described_object_cannot_lead_to_another_path);
     tcase_add_loop_test(t, scales_to_zero_and_back_unless_paused, 0, 2);
     tcase_add_loop_test(t, a_new_autoscaler_waits_for_a_period_before_1_37, 0, 2);
     suite_add_tcase(s, t);

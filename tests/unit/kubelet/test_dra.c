@@ -117,8 +117,8 @@ static const char *deleted_after(int64_t seconds)
     return node.deleted;
 }
 
-#define ALL_BUT_D "spec.nodeName%3Dn,spec.driver%21%3Dd"
-#define ONLY_D    "spec.nodeName%3Dn,spec.driver%3Dd"
+#define ALL_BUT_D "spec.nodeName%3Dn%2Cspec.driver%21%3Dd"
+#define ONLY_D    "spec.nodeName%3Dn%2Cspec.driver%3Dd"
 
 START_TEST(slices_of_a_crashed_driver_are_deleted_once)
 {

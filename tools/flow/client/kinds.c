@@ -112,15 +112,11 @@ char *kind_path(const struct kind *kind, const char *namespace, const char *name
 
 char *kind_history_path(const struct kind *kind, const char *namespace, const char *name)
 {
-    const char *const parts[][2] = {{"?group=", kind->group},
-                                    {"&resource=", kind->resource},
-                                    {"&namespace=", kind->namespaced && namespace ? namespace : ""},
-                                    {"&name=", name}};
     struct buf path = {0};
     buf_adds(&path, "/flow/v1/tree");
-    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
-        buf_adds(&path, parts[i][0]);
-        buf_add_urlencoded(&path, parts[i][1]);
-    }
+    kube_query(&path, "group", kind->group);
+    kube_query(&path, "resource", kind->resource);
+    kube_query(&path, "namespace", kind->namespaced && namespace ? namespace : "");
+    kube_query(&path, "name", name);
     return buf_take(&path);
 }

@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 #include <string.h>
 #include <sys/mman.h>
+#include "common/client/kube_path.h"
 #include "common/program/component.h"
 #include "common/http/http_client.h"
 #include "common/client/impersonation.h"
@@ -285,6 +286,11 @@ bool session_stream(struct session *session, const struct api_call *call,
 {
     struct transfer transfer = {.session = session, .on_bytes = on_bytes, .userdata = userdata};
     struct error *failure = NULL;
+    if (!kube_path_check(call->path, &failure)) { /* a reference to what cannot exist */
+        error_set(err, 404, "NotFound", "%s", failure->message);
+        error_free(failure);
+        return false;
+    }
     if (send_once(call, transfer, &failure))
         return true;
     if (failure->code != 401 || !forget_credential(session)) {

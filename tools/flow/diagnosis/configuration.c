@@ -3,6 +3,7 @@
  * comes from managedFields. The history, if there is one, rules out changes that did not touch
  * the data. */
 #include "common/base/timefmt.h"
+#include "common/client/kube_path.h"
 #include "tools/flow/diagnosis/leads.h"
 
 enum { CANDIDATES_SHOWN = 3 };
@@ -10,10 +11,11 @@ enum { CANDIDATES_SHOWN = 3 };
 void add_candidates(struct inquiry *inquiry, cJSON *finding, const cJSON *user, const char *kind,
                     const char *name)
 {
-    cleanup_free char *query = mem_printf("fieldSelector=metadata.name%%3D%s", name);
+    cleanup_buf struct buf query = {0};
+    kube_query_field(&query, "metadata.name", name);
     const cJSON *other, *near = inquiry_list(inquiry, kind, namespace_of(user), NULL);
     const cJSON *far =
-        near ? cJSON_GetArrayItem(inquiry_list(inquiry, kind, NULL, query), 0) : NULL;
+        near ? cJSON_GetArrayItem(inquiry_list(inquiry, kind, NULL, query.data), 0) : NULL;
     int shown = 0;
     cJSON_ArrayForEach (other, near)
         if (names_are_similar(name_of(other), name) && shown++ < CANDIDATES_SHOWN)

@@ -2,6 +2,7 @@
  * use the user's rights, so each answer may be empty. Of a Secret only the names of the keys are
  * known, never the values. */
 #include "tools/flow/diagnosis/container.h"
+#include "common/client/kube_path.h"
 #include "common/pod/containers.h"
 #include "tools/flow/path/sockets.h"
 #include "tools/flow/path/trace.h"
@@ -41,11 +42,10 @@ const struct log *container_log(const struct container *container, bool previous
     if (inquiry->api_is_failing || strmap_has(&inquiry->done, silence))
         return NULL;
     cleanup_buf struct buf path = {0}, text = {0};
-    buf_printf(
-        &path,
-        "/api/v1/namespaces/%s/pods/%s/log?container=%s&tailLines=%d&limitBytes=%d&timestamps=true%s",
-        namespace_of(container->pod), name_of(container->pod), container->name, LOG_LINES,
-        LOG_BYTES, previous ? "&previous=true" : "");
+    kube_path(&path, "v1", "pods", namespace_of(container->pod), name_of(container->pod), "log");
+    kube_query(&path, "container", container->name);
+    buf_printf(&path, "&tailLines=%d&limitBytes=%d&timestamps=true%s", LOG_LINES, LOG_BYTES,
+               previous ? "&previous=true" : "");
     if (!strmap_add(&inquiry->logs, path.data))
         return strmap_get(&inquiry->logs, path.data);
     cleanup_error struct error *err = NULL;

@@ -65,7 +65,7 @@ static const cJSON *lease_of(const struct search *search, const cJSON *workload)
 {
     const cJSON *lease,
         *leases = list_widely(search, "leases.coordination.k8s.io",
-                              "fieldSelector=metadata.namespace%21%3Dkube-node-lease");
+                              "?fieldSelector=metadata.namespace%21%3Dkube-node-lease");
     cJSON_ArrayForEach (lease, leases) {
         const char *rest =
             text_after(json_str_or(lease, "spec.holderIdentity", ""), name_of(workload));

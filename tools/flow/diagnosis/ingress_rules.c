@@ -44,7 +44,7 @@ static bool has_rule_for(const cJSON *ingress, const cJSON *hosts)
 static bool has_other_type(struct inquiry *inquiry, const cJSON *ingress, const char *name)
 {
     const cJSON *secrets = inquiry_list(inquiry, "secrets", namespace_of(ingress),
-                                        "fieldSelector=type%3Dkubernetes.io%2Ftls");
+                                        "?fieldSelector=type%3Dkubernetes.io%2Ftls");
     return secrets && !find_object(secrets, name);
 }
 

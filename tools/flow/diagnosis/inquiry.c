@@ -3,6 +3,7 @@
  * diagnosis goes on with less. */
 #include "tools/flow/diagnosis/inquiry.h"
 #include "common/api/selector.h"
+#include "common/client/kube_path.h"
 
 enum { COLLECTOR_TIMEOUT_MS = 4000 }; /* the diagnosis also works without a collector */
 
@@ -157,8 +158,7 @@ const cJSON *inquiry_list_kind(struct inquiry *inquiry, const struct kind *kind,
                                const char *namespace, const char *query)
 {
     cleanup_free char *collection = kind_path(kind, namespace, NULL);
-    cleanup_free char *path =
-        mem_printf("%s%s%s", collection, query ? "?" : "", query ? query : "");
+    cleanup_free char *path = mem_printf("%s%s", collection, query ? query : "");
     struct api_call call = {.path = path};
     if (is_secret(kind))
         call.accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
@@ -207,8 +207,7 @@ const cJSON *inquiry_pods(struct inquiry *inquiry, const char *namespace, const 
     cleanup_free char *text = label_selector_text(parsed);
     label_selector_free(parsed);
     cleanup_buf struct buf query = {0};
-    buf_adds(&query, "labelSelector=");
-    buf_add_urlencoded(&query, text);
+    kube_query(&query, "labelSelector", text);
     return inquiry_list(inquiry, "pods", namespace, query.data);
 }
 
@@ -220,8 +219,7 @@ const cJSON *inquiry_pods_of(struct inquiry *inquiry, const cJSON *object)
 const cJSON *inquiry_pods_on(struct inquiry *inquiry, const char *node)
 {
     cleanup_buf struct buf query = {0};
-    buf_adds(&query, "fieldSelector=spec.nodeName%3D");
-    buf_add_urlencoded(&query, node);
+    kube_query_field(&query, "spec.nodeName", node);
     return inquiry_list(inquiry, "pods", NULL, query.data);
 }
 

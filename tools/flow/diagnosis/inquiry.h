@@ -79,7 +79,8 @@ const cJSON *inquiry_get_kind(struct inquiry *inquiry, const struct kind *kind,
                               const char *namespace, const char *name, bool *missing);
 /* Of an object, or of a reference with an apiVersion. NULL if it is not served. */
 const struct kind *inquiry_kind_of(const struct inquiry *inquiry, const cJSON *object);
-/* The items, each with its kind and apiVersion. namespace and query may be NULL. */
+/* The items, each with its kind and apiVersion. namespace may be NULL. query: NULL, or as
+ * kube_query() writes it. */
 const cJSON *inquiry_list(struct inquiry *inquiry, const char *type, const char *namespace,
                           const char *query);
 const cJSON *inquiry_list_kind(struct inquiry *inquiry, const struct kind *kind,

@@ -2,6 +2,7 @@
  * carries the traffic there? A Service without any pod is followed to the workload whose template
  * it would select, because the cause is usually there. */
 #include "common/api/selector.h"
+#include "common/client/kube_path.h"
 #include "tools/flow/path/pods.h"
 #include "tools/flow/path/port.h"
 #include "tools/flow/diagnosis/examine.h"
@@ -143,10 +144,11 @@ static void check_ports(struct inquiry *inquiry, const cJSON *service)
 /* -1 if the EndpointSlices cannot be read. */
 static int count_ready_endpoints(struct inquiry *inquiry, const cJSON *service)
 {
-    cleanup_free char *query =
-        mem_printf("labelSelector=kubernetes.io%%2Fservice-name%%3D%s", name_of(service));
+    cleanup_free char *selector = mem_printf("kubernetes.io/service-name=%s", name_of(service));
+    cleanup_buf struct buf query = {0};
+    kube_query(&query, "labelSelector", selector);
     const cJSON *slices =
-        inquiry_list(inquiry, "endpointslices.discovery.k8s.io", namespace_of(service), query);
+        inquiry_list(inquiry, "endpointslices.discovery.k8s.io", namespace_of(service), query.data);
     const cJSON *slice, *endpoint;
     int ready = 0;
     cJSON_ArrayForEach (slice, slices)

@@ -29,7 +29,7 @@ static long number_of(const cJSON *release)
 
 static const cJSON *releases_in(struct inquiry *inquiry, const char *namespace)
 {
-    return inquiry_list(inquiry, "secrets", namespace, "labelSelector=owner%3Dhelm");
+    return inquiry_list(inquiry, "secrets", namespace, "?labelSelector=owner%3Dhelm");
 }
 
 /* The latest revision of the object's release, unless that is deployed. NULL stands for any object.

@@ -2,6 +2,7 @@
  * minutes for every backend. Failures from before the last change of the route, the Service or its
  * pods are left out, so a repair ends the alarm without another request. */
 #include "tools/flow/diagnosis/examine.h"
+#include "common/client/kube_path.h"
 #include "tools/flow/path/ingress.h"
 #include "tools/flow/path/sockets.h"
 
@@ -60,10 +61,11 @@ static bool read_traffic(struct inquiry *inquiry, const cJSON *service, int64_t 
         if (!condition_is(pod, "Ready", "True") || asked++ >= CONTROLLERS_MAX ||
             strmap_has(&inquiry->done, name_of(pod)))
             continue;
-        cleanup_free char *path =
-            mem_printf("/api/v1/namespaces/ingress-nginx/pods/%s:10254/proxy/traffic?namespace=%s",
-                       name_of(pod), namespace_of(service));
-        const cJSON *backends = json_get(inquiry_read(inquiry, path), "backends");
+        cleanup_buf struct buf path = {0};
+        kube_path(&path, "v1", "pods", "ingress-nginx", name_of(pod), NULL);
+        buf_adds(&path, ":10254/proxy/traffic");
+        kube_query(&path, "namespace", namespace_of(service));
+        const cJSON *backends = json_get(inquiry_read(inquiry, path.data), "backends");
         is_known |= backends != NULL;
         if (!backends) /* each attempt may cost a timeout */
             strmap_add(&inquiry->done, name_of(pod));

@@ -60,7 +60,7 @@ static int fetch(struct trace *t, const cJSON *pod, const char *scheme, int port
     buf_printf(&url, "/%s%s:%d/proxy", scheme, name_of(pod), port);
     cleanup_free char *copy = mem_strdup(path + (*path == '/'));
     for (char *rest = copy, *segment; (segment = strsep(&rest, "/"));) {
-        if (same_text(segment, ".."))
+        if (one_of(segment, ".,..") || (!*segment && rest))
             return NOT_TRIED;
         buf_addc(&url, '/');
         buf_add_urlencoded(&url, segment);

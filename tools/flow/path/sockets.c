@@ -23,9 +23,9 @@ cJSON *sockets_read(const struct path_query *query, const cJSON *pod)
     /* An older apiserver answers with the log, of which one byte cannot pass for an answer. */
     cleanup_buf struct buf path = {0};
     kube_path(&path, "v1", "pods", namespace_of(pod), name_of(pod), "log");
-    buf_printf(&path, "?skiffSockets=true&limitBytes=1&container=%s" PATH_ON_NODE "%s",
-               json_str_or(first_at(pod, "spec.containers"), "name", ""),
-               json_str_or(pod, "spec.nodeName", ""));
+    buf_adds(&path, "?skiffSockets=true&limitBytes=1");
+    kube_query(&path, "container", json_str_or(first_at(pod, "spec.containers"), "name", ""));
+    buf_printf(&path, PATH_ON_NODE "%s", json_str_or(pod, "spec.nodeName", ""));
     cleanup_error struct error *err = NULL;
     cJSON *sockets = query->get(query->context, path.data, TIMEOUT_MS, &err);
     if (!sockets && path_is_unanswered(err))

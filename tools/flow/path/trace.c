@@ -36,10 +36,7 @@ static const cJSON *read_list(struct trace *t, const char *api_version, const ch
     static const cJSON none = {.type = cJSON_Array};
     cleanup_buf struct buf path = {0};
     kube_path(&path, api_version, resource, ns, NULL, NULL);
-    if (label_selector) {
-        buf_adds(&path, "?labelSelector=");
-        buf_add_urlencoded(&path, label_selector);
-    }
+    kube_query(&path, "labelSelector", label_selector);
     const cJSON *response = read_path(t, path.data), *items = json_get(response, "items");
     if (json_number_int(response) == 403)
         return NULL;

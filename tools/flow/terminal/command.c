@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/client/kube_path.h"
 #include "common/json/json_find.h"
 #include "tools/flow/client/printable.h"
 #include "tools/flow/client/mask.h"
@@ -224,10 +225,9 @@ static char *gist_of(const cJSON *diagnosis)
 static void wait_for_news(const struct subject *subject, char **cursor)
 {
     cleanup_buf struct buf path = {0};
-    buf_printf(&path, "/flow/v1/steps?wait=%d&after=", POLL_SECONDS);
-    buf_add_urlencoded(&path, *cursor ? *cursor : "");
-    buf_adds(&path, "&namespace=");
-    buf_add_urlencoded(&path, subject->kind->namespaced ? api_namespace(subject->api) : "");
+    buf_printf(&path, "/flow/v1/steps?wait=%d", POLL_SECONDS);
+    kube_query(&path, "after", *cursor ? *cursor : "");
+    kube_query(&path, "namespace", subject->kind->namespaced ? api_namespace(subject->api) : "");
     cleanup_json cJSON *news =
         api_request(subject->api,
                     &(struct api_call){.path = path.data, .timeout_ms = HISTORY_TIMEOUT_MS}, NULL);

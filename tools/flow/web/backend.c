@@ -4,6 +4,7 @@
 #include "tools/flow/web/backend.h"
 #include <string.h>
 #include "common/base/mem.h"
+#include "common/client/kube_path.h"
 #include "tools/flow/client/mask.h"
 #include "tools/flow/diagnosis/diagnosis.h"
 #include "tools/flow/messages/result.h"
@@ -26,14 +27,6 @@ static const char *parameter(const struct question *q, const char *name, const c
 static const char *namespace_parameter(const struct question *q)
 {
     return parameter(q, "namespace", api_namespace(q->backend->api));
-}
-
-static void add_to_query(struct buf *path, const char *name, const char *value)
-{
-    if (!value)
-        return;
-    buf_printf(path, "%c%s=", strchr(path->data, '?') ? '&' : '?', name);
-    buf_add_urlencoded(path, value);
 }
 
 /* Takes ownership of `result`. */
@@ -80,9 +73,9 @@ static bool answer_steps(const struct question *q, struct error **err)
     cleanup_buf struct buf path = {0};
     buf_printf(&path, "/flow/v1/steps?wait=%d",
                parameter(q, "after", NULL) ? STEPS_WAIT_SECONDS : 0);
-    add_to_query(&path, "after", parameter(q, "after", NULL));
-    add_to_query(&path, "namespace",
-                 q->backend->namespace ? q->backend->namespace : parameter(q, "namespace", NULL));
+    kube_query(&path, "after", parameter(q, "after", NULL));
+    kube_query(&path, "namespace",
+               q->backend->namespace ? q->backend->namespace : parameter(q, "namespace", NULL));
     /* Each collector has the steps in its own order, so changing to another can skip some. */
     const struct api_call call = {.path = path.data,
                                   .timeout_ms = 1000 * STEPS_WAIT_SECONDS + COLLECTOR_TIMEOUT_MS,

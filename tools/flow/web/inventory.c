@@ -88,7 +88,8 @@ static bool read_pages(struct watcher *w, struct strmap *summaries, bool *trunca
     do {
         cleanup_buf struct buf path = {0};
         add_collection_path(w, &path);
-        buf_printf(&path, "?limit=%d&continue=%s", PAGE_SIZE, buf_str(&next));
+        buf_printf(&path, "?limit=%d", PAGE_SIZE);
+        kube_query(&path, "continue", buf_str(&next));
         cleanup_json cJSON *page = api_get(w->inventory->api, path.data, err);
         set_resource_version(w, page);
         if (!page)
@@ -97,7 +98,7 @@ static bool read_pages(struct watcher *w, struct strmap *summaries, bool *trunca
         cJSON_ArrayForEach (object, json_get(page, "items"))
             store(summaries, w->source->kind, object);
         buf_clear(&next);
-        buf_add_urlencoded(&next, json_str_or(page, "metadata.continue", ""));
+        buf_adds(&next, json_str_or(page, "metadata.continue", ""));
     } while (next.len && summaries->count < OBJECTS_MAX);
     *truncated = next.len > 0;
     return true;
@@ -165,9 +166,8 @@ static bool watch(struct watcher *w, struct error **err)
 {
     cleanup_buf struct buf path = {0};
     add_collection_path(w, &path);
-    buf_printf(&path, "?watch=true&allowWatchBookmarks=true&timeoutSeconds=%d&resourceVersion=",
-               WATCH_SECONDS);
-    buf_add_urlencoded(&path, w->resource_version);
+    buf_printf(&path, "?watch=true&allowWatchBookmarks=true&timeoutSeconds=%d", WATCH_SECONDS);
+    kube_query(&path, "resourceVersion", w->resource_version);
     buf_clear(&w->line);
     const struct api_call call = {.path = path.data, .timeout_ms = WATCH_TIMEOUT_MS};
     return api_stream(w->inventory->api, &call, on_watch_bytes, w, err);

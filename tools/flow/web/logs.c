@@ -54,13 +54,9 @@ static void build_paths(struct source *source, const char *namespace, const char
     struct buf *path = &source->path;
     kube_path(&source->pod_path, "v1", "pods", namespace, pod, NULL);
     kube_path(path, "v1", "pods", namespace, pod, "log");
-    buf_printf(path, "?timestamps=true&tailLines=%d&container=",
-               since && *since ? LINES_MAX : FIRST_LINES);
-    buf_add_urlencoded(path, container ? container : "");
-    if (since && *since) {
-        buf_adds(path, "&sinceTime=");
-        buf_add_urlencoded(path, since);
-    }
+    buf_printf(path, "?timestamps=true&tailLines=%d", since && *since ? LINES_MAX : FIRST_LINES);
+    kube_query(path, "container", container ? container : "");
+    kube_query(path, "sinceTime", since && *since ? since : NULL);
 }
 
 /* Waits for the source, and frees it. */
