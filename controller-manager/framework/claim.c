@@ -144,7 +144,7 @@ static bool visit_orphans(void *ctx, const cJSON *sample, size_t count)
 bool claim_has_orphans(const struct claim *c, struct informer *children)
 {
     struct group_visit v = {.claim = c};
-    cleanup_free char *orphan_value = orphan_index_value(meta_ns(c->owner));
+    cleanup_free char *orphan_value = children_index_value(meta_ns(c->owner), NULL);
     informer_by_group(children, "controller", orphan_value, visit_orphans, &v, NULL);
     return v.must_write;
 }
@@ -153,7 +153,8 @@ bool claim_count(const struct claim *c, struct informer *children,
                  void (*count)(void *ctx, const cJSON *sample, size_t children), void *ctx)
 {
     struct group_visit v = {.claim = c, .count = count, .ctx = ctx};
-    informer_by_group(children, "controller", meta_uid(c->owner), visit_own, &v, NULL);
+    cleanup_free char *own_value = children_index_value(meta_ns(c->owner), meta_uid(c->owner));
+    informer_by_group(children, "controller", own_value, visit_own, &v, NULL);
     return !v.must_write && !claim_has_orphans(c, children);
 }
 
@@ -164,7 +165,8 @@ bool claim_children(const struct claim *c, struct informer *children, struct kub
     struct error *first = NULL;
 
     cleanup_objects struct kube_object_list mine = {0};
-    informer_by_group(children, "controller", meta_uid(c->owner), visit_own, &v, &mine);
+    cleanup_free char *own_value = children_index_value(meta_ns(c->owner), meta_uid(c->owner));
+    informer_by_group(children, "controller", own_value, visit_own, &v, &mine);
     for (size_t i = 0; i < mine.count; i++) {
         struct kube_object *child = mine.items[i];
         if (claim_matches(c, child->json)) {
@@ -177,7 +179,7 @@ bool claim_children(const struct claim *c, struct informer *children, struct kub
     }
 
     cleanup_objects struct kube_object_list orphans = {0};
-    cleanup_free char *orphan_value = orphan_index_value(meta_ns(c->owner));
+    cleanup_free char *orphan_value = children_index_value(meta_ns(c->owner), NULL);
     informer_by_group(children, "controller", orphan_value, visit_orphans, &v, &orphans);
     int may_adopt = -1; /* not asked yet */
     for (size_t i = 0; i < orphans.count; i++) {

@@ -133,9 +133,15 @@ cJSON *controller_ref_new(const char *api_version, const char *kind, const cJSON
     return ref;
 }
 
-char *orphan_index_value(const char *ns)
+char *children_index_value(const char *ns, const char *owner_uid)
 {
-    return mem_printf("orphan/%s", ns);
+    return owner_uid ? mem_printf("%s/%s", ns, owner_uid) : mem_strdup(ns);
+}
+
+void children_of(struct informer *children, const cJSON *owner, struct kube_object_list *out)
+{
+    cleanup_free char *value = children_index_value(meta_ns(owner), meta_uid(owner));
+    informer_by_index(children, "controller", value, out);
 }
 
 void object_list_add(struct kube_object_list *l, struct kube_object *o)

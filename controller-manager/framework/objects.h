@@ -37,7 +37,12 @@ const char *controller_uid(const cJSON *o);  /* its uid, or NULL */
 cJSON *controller_ref_new(const char *api_version, const char *kind, const cJSON *owner);
 /* Appends a reference of its own. */
 void object_list_add(struct kube_object_list *l, struct kube_object *o);
-char *orphan_index_value(const char *ns); /* caller frees */
+/* The value in the index "controller" for the children of the owner with this UID, or with NULL for
+ * the orphans. It includes the namespace, because anyone can write any UID into an owner reference.
+ * The caller frees it. */
+char *children_index_value(const char *ns, const char *owner_uid);
+/* The objects that have the owner as their controller, and are in its namespace. */
+void children_of(struct informer *children, const cJSON *owner, struct kube_object_list *out);
 
 /* --- pods --- */
 const char *pod_phase(const cJSON *pod);

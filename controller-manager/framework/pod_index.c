@@ -174,10 +174,9 @@ void selector_candidates(struct informer *objects, const cJSON *labeled,
 
 void index_controller(const cJSON *object, void (*add)(void *, const char *), void *ctx)
 {
-    const char *uid = controller_uid(object);
-    cleanup_free char *orphan = uid ? NULL : orphan_index_value(meta_ns(object));
+    cleanup_free char *value = children_index_value(meta_ns(object), controller_uid(object));
     if (strcmp(json_str_or(object, "kind", ""), "Pod") == 0)
-        index_pod_group(object, uid ? uid : orphan, add, ctx);
+        index_pod_group(object, value, add, ctx);
     else
-        add(ctx, uid ? uid : orphan);
+        add(ctx, value);
 }

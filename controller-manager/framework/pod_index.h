@@ -34,6 +34,5 @@ void index_selector(const cJSON *object, void (*add)(void *, const char *), void
 void selector_candidates(struct informer *objects, const cJSON *labeled,
                          struct kube_object_list *out);
 
-/* Index "controller": the controlling owner's uid; orphans are under orphan_index_value(). Pods
- * are in their groups. */
+/* Index "controller": by children_index_value(). Pods are in their groups. */
 void index_controller(const cJSON *object, void (*add)(void *, const char *), void *ctx);

@@ -549,7 +549,7 @@ static bool old_pods_running(struct sync *x)
         return true;
     for (size_t i = 0; i < x->old_count; i++) {
         cleanup_objects struct kube_object_list pods = {0};
-        informer_by_index(x->s->pods, "controller", meta_uid(x->old[i]), &pods);
+        children_of(x->s->pods, x->old[i], &pods);
         for (size_t p = 0; p < pods.count; p++)
             if (!pod_terminal(pods.items[p]->json))
                 return true;
@@ -716,13 +716,15 @@ static void on_set(void *userdata, enum informer_event event, const struct kube_
     }
 }
 
-static bool has_pods(struct deployments *s, const char *deployment_uid)
+static bool has_pods(struct deployments *s, const cJSON *deployment)
 {
     cleanup_objects struct kube_object_list sets = {0};
-    informer_by_index(s->sets, "controller", deployment_uid, &sets);
-    for (size_t i = 0; i < sets.count; i++)
-        if (informer_count_by_index(s->pods, "controller", sets.items[i]->uid))
+    children_of(s->sets, deployment, &sets);
+    for (size_t i = 0; i < sets.count; i++) {
+        cleanup_free char *value = children_index_value(sets.items[i]->ns, sets.items[i]->uid);
+        if (informer_count_by_index(s->pods, "controller", value))
             return true;
+    }
     return false;
 }
 
@@ -740,7 +742,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
     cleanup_object struct kube_object *set =
         informer_get_ns(s->sets, old->ns, json_str_or(ref, "name", ""));
     cleanup_object struct kube_object *d = set ? known_controller(s->deployments, "Deployment", set->json) : NULL;
-    if (d && !rolling_update(d->json) && (version_reached(35) || !has_pods(s, d->uid)))
+    if (d && !rolling_update(d->json) && (version_reached(35) || !has_pods(s, d->json)))
         workqueue_add(c->queue, d->key);
 }
 

@@ -13,6 +13,7 @@
 enum { ORDER_LIFETIME_MS = 60000 };
 
 struct large_set {
+    char *ns;
     int64_t min_ready_seconds;     /* 0: the next two are not kept */
     struct strmap available;       /* keys of pods */
     struct strmap waiting;         /* key of a ready pod -> when it will be available, in seconds */
@@ -34,15 +35,25 @@ static void free_set(void *value)
     strmap_clear(&set->available, NULL);
     strmap_clear(&set->waiting, NULL);
     kube_object_list_clear(&set->order);
+    free(set->ns);
     free(set);
 }
 
-static struct large_set *ensure_set(struct large_sets *sets, const char *uid)
+static struct large_set *ensure_set(struct large_sets *sets, const struct kube_object *owner)
 {
-    struct strmap_entry *entry = strmap_at(&sets->sets, uid);
+    struct strmap_entry *entry = strmap_at(&sets->sets, owner->uid);
     if (!entry->value)
-        entry->value = mem_alloc(sizeof(struct large_set));
+        entry->value =
+            mem_dup(&(struct large_set){.ns = mem_strdup(owner->ns)}, sizeof(struct large_set));
     return entry->value;
+}
+
+/* NULL if the pod is NULL, or belongs to no set with a record. */
+static struct large_set *set_of(const struct large_sets *sets, const struct kube_object *pod)
+{
+    struct large_set *set =
+        pod && sets->sets.count ? strmap_get(&sets->sets, controller_uid(pod->json)) : NULL;
+    return set && !strcmp(set->ns, pod->ns) ? set : NULL;
 }
 
 static void note_pod(struct large_set *set, const struct kube_object *pod, int64_t now)
@@ -68,11 +79,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
     (void)event;
     struct large_sets *sets = userdata;
     pthread_mutex_lock(&sets->lock);
-    bool any = sets->sets.count > 0;
-    struct large_set *before =
-        any && old ? strmap_get(&sets->sets, controller_uid(old->json)) : NULL;
-    struct large_set *set =
-        any && new_object ? strmap_get(&sets->sets, controller_uid(new_object->json)) : NULL;
+    struct large_set *before = set_of(sets, old), *set = set_of(sets, new_object);
     if (before)
         forget_pod(before, old);
     if (set) {
@@ -109,26 +116,27 @@ void large_sets_forget(struct large_sets *sets, const char *set_uid)
 
 /* --- availability --- */
 
-static void read_all_pods(const struct large_sets *sets, struct large_set *set, const char *uid,
+static void read_all_pods(const struct large_sets *sets, struct large_set *set, const cJSON *owner,
                           int64_t now)
 {
     cleanup_objects struct kube_object_list pods = {0};
-    informer_by_index(sets->pods, "controller", uid, &pods);
+    children_of(sets->pods, owner, &pods);
     strmap_clear(&set->available, NULL);
     strmap_clear(&set->waiting, NULL);
     for (size_t i = 0; i < pods.count; i++)
         note_pod(set, pods.items[i], now);
 }
 
-struct availability large_sets_availability(struct large_sets *sets, const char *set_uid,
+struct availability large_sets_availability(struct large_sets *sets,
+                                            const struct kube_object *owner,
                                             int64_t min_ready_seconds, int64_t now)
 {
     struct availability result = {0};
     pthread_mutex_lock(&sets->lock);
-    struct large_set *set = ensure_set(sets, set_uid);
+    struct large_set *set = ensure_set(sets, owner);
     if (set->min_ready_seconds != min_ready_seconds) {
         set->min_ready_seconds = min_ready_seconds;
-        read_all_pods(sets, set, set_uid, now);
+        read_all_pods(sets, set, owner->json, now);
     }
     STRMAP_EACH (pod, &set->waiting) {
         int64_t seconds = pod->number - now;
@@ -146,11 +154,11 @@ struct availability large_sets_availability(struct large_sets *sets, const char 
 
 /* --- the order of deletion --- */
 
-bool large_sets_take_victims(struct large_sets *sets, const char *set_uid, size_t count,
+bool large_sets_take_victims(struct large_sets *sets, const struct kube_object *owner, size_t count,
                              struct kube_object_list *out)
 {
     pthread_mutex_lock(&sets->lock);
-    struct large_set *set = ensure_set(sets, set_uid);
+    struct large_set *set = ensure_set(sets, owner);
     int64_t now_ms = time_monotonic_ms();
     while (now_ms < set->order_expires_ms && out->count < count && set->order.count) {
         cleanup_object struct kube_object *pod = set->order.items[--set->order.count];

@@ -109,11 +109,12 @@ static void count_related(struct replicas *r, const struct kube_object *set,
     cleanup_objects struct kube_object_list related = {0};
     const char *owner = controller_uid(set->json);
     cleanup_objects struct kube_object_list siblings = {0};
+    cleanup_free char *value = children_index_value(set->ns, owner);
     if (owner)
-        informer_by_index(r->sets, "controller", owner, &siblings);
+        informer_by_index(r->sets, "controller", value, &siblings);
     for (size_t i = 0; i < siblings.count; i++) {
         cleanup_objects struct kube_object_list pods = {0};
-        informer_by_index(r->pods, "controller", siblings.items[i]->uid, &pods);
+        children_of(r->pods, siblings.items[i]->json, &pods);
         for (size_t p = 0; p < pods.count; p++)
             object_list_add(&related, pods.items[p]);
     }
@@ -223,11 +224,11 @@ static bool groups_suffice(struct replicas *r, const struct kube_object *set, si
         return n->min_ready <= 0 && !surplus;
     }
     if (n->min_ready > 0) {
-        struct availability a = large_sets_availability(r->large, set->uid, n->min_ready, n->now);
+        struct availability a = large_sets_availability(r->large, set, n->min_ready, n->now);
         n->available = a.available < n->ready ? a.available : n->ready;
         n->next_available = a.next_seconds;
     }
-    return !surplus || large_sets_take_victims(r->large, set->uid, surplus, victims);
+    return !surplus || large_sets_take_victims(r->large, set, surplus, victims);
 }
 
 /* Counts the pods, and chooses those to delete. Single pods are read when some are to be adopted or

@@ -293,7 +293,7 @@ static bool concerns_set(struct daemon_sets *s, const struct kube_object *node,
 {
     cleanup_json cJSON *spec = daemon_pod_spec(set->json);
     struct daemon_fit fit = daemon_fit(spec, node->json);
-    if (!daemon_progress_has_pod(s->progress, set->uid, node->name))
+    if (!daemon_progress_has_pod(s->progress, set->json, node->name))
         return fit.should_run;
     return !fit.may_stay || json_int(set->json, "status.numberMisscheduled", 0) > 0;
 }

@@ -10,7 +10,7 @@
 #include "controller-manager/workloads/daemonset/pod.h"
 #include "controller-manager/framework/objects.h"
 
-#define PLACE_INDEX "daemon" /* "uid of the set/node" */
+#define PLACE_INDEX "daemon" /* "namespace/uid of the set/node" */
 
 struct set_progress {
     char *version; /* of the set: generation and revision hash */
@@ -23,13 +23,18 @@ struct daemon_progress {
     struct strmap sets; /* uid -> struct set_progress */
 };
 
+static char *place_of(const char *ns, const char *uid, const char *node)
+{
+    return mem_printf("%s/%s/%s", ns, uid, node);
+}
+
 static void index_place(const cJSON *pod, void (*add)(void *, const char *), void *ctx)
 {
     const cJSON *owner = controller_ref(pod);
     if (strcmp(json_str_or(owner, "kind", ""), "DaemonSet") != 0)
         return;
     cleanup_free char *value =
-        mem_printf("%s/%s", json_str_or(owner, "uid", ""), daemon_pod_node(pod));
+        place_of(meta_ns(pod), json_str_or(owner, "uid", ""), daemon_pod_node(pod));
     add(ctx, value);
 }
 
@@ -89,9 +94,9 @@ void daemon_progress_forget(struct daemon_progress *progress, const char *uid)
     pthread_mutex_unlock(&progress->lock);
 }
 
-bool daemon_progress_has_pod(struct daemon_progress *progress, const char *uid, const char *node)
+bool daemon_progress_has_pod(struct daemon_progress *progress, const cJSON *set, const char *node)
 {
-    cleanup_free char *place = mem_printf("%s/%s", uid, node);
+    cleanup_free char *place = place_of(meta_ns(set), meta_uid(set), node);
     return informer_count_by_index(progress->pods, PLACE_INDEX, place) > 0;
 }
 
@@ -130,11 +135,11 @@ void daemon_progress_choose(struct daemon_progress *progress, struct daemon_node
     cleanup_strmap struct strmap names = {0};
     if (!take_unsettled(progress, n, most_old, &names)) {
         informer_list(progress->nodes, &out->nodes);
-        informer_by_index(progress->pods, "controller", meta_uid(n->set), &out->pods);
+        children_of(progress->pods, n->set, &out->pods);
     }
     STRMAP_EACH (name, &names) {
         cleanup_object struct kube_object *node = informer_get(progress->nodes, name->key);
-        cleanup_free char *place = mem_printf("%s/%s", meta_uid(n->set), name->key);
+        cleanup_free char *place = place_of(meta_ns(n->set), meta_uid(n->set), name->key);
         cleanup_objects struct kube_object_list pods = {0};
         informer_by_index(progress->pods, PLACE_INDEX, place, &pods);
         if (node)

@@ -15,7 +15,7 @@ void daemon_progress_free(struct daemon_progress *progress);
 void daemon_progress_touch(struct daemon_progress *progress, const char *uid, const char *node);
 void daemon_progress_forget(struct daemon_progress *progress, const char *uid);
 
-bool daemon_progress_has_pod(struct daemon_progress *progress, const char *uid, const char *node);
+bool daemon_progress_has_pod(struct daemon_progress *progress, const cJSON *set, const char *node);
 
 struct daemon_subset {
     struct kube_object_list nodes, pods;

@@ -490,7 +490,7 @@ static bool sync_cronjob(struct controller *c, const char *key, struct error **e
                      .spec = json_get(cronjob->json, "spec"),
                      .status = new_status,
                      .now = time_now_seconds()};
-    informer_by_index(s->jobs, "controller", cronjob->uid, &x.jobs);
+    children_of(s->jobs, cronjob->json, &x.jobs);
     bool done = sync_jobs_and_status(&x, err);
     kube_object_list_clear(&x.jobs);
     return done;

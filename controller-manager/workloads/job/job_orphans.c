@@ -55,8 +55,9 @@ static void on_job(void *userdata, enum informer_event event, const struct kube_
     if (event != INFORMER_DELETED && !job_finished(new_object->json))
         return;
     cleanup_objects struct kube_object_list pods = {0};
-    informer_by_group(s->pods, "controller", new_object ? new_object->uid : old->uid,
-                      may_have_finalizer, NULL, &pods);
+    const struct kube_object *job = new_object ? new_object : old;
+    cleanup_free char *value = children_index_value(job->ns, job->uid);
+    informer_by_group(s->pods, "controller", value, may_have_finalizer, NULL, &pods);
     for (size_t i = 0; i < pods.count; i++)
         if (meta_has_finalizer(pods.items[i]->json, JOB_TRACKING))
             workqueue_add(c->queue, pods.items[i]->key);

@@ -183,7 +183,7 @@ bool stateful_members_list(struct stateful_members *members, const struct statef
     /* Orphans first: a pod that is adopted between the two lookups is in the second. */
     bool may_adopt = claim_has_orphans(&claim, members->pods);
     cleanup_objects struct kube_object_list pods = {0};
-    informer_by_index(members->pods, "controller", control->set->uid, &pods);
+    children_of(members->pods, control->set->json, &pods);
     if (may_adopt || !all_match(known, &claim, &pods)) {
         kube_object_list_clear(&pods);
         if (!claim_children(&claim, members->pods, &pods, err))
