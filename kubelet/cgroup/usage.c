@@ -4,13 +4,13 @@
 #include "kubelet/cgroup/usage.h"
 #include <ctype.h>
 #include <dirent.h>
-#include <ftw.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "kubelet/files/walk.h"
 
 /* --- small files --- */
 
@@ -265,20 +265,18 @@ static _Thread_local struct {
 static int count_entry(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
     (void)path;
-    (void)ftw;
     if (type == FTW_NS)
-        return 0; /* removed meanwhile */
+        return FTW_CONTINUE; /* removed meanwhile */
     /* What has several names counts once for each: they are rare where containers write. */
     tree.bytes += (uint64_t)st->st_blocks * 512;
     tree.inodes++;
-    return 0;
+    return walk_next(type, ftw);
 }
 
 bool usage_of_tree(const char *path, uint64_t *bytes, uint64_t *inodes)
 {
-    enum { OPEN_DIRECTORIES = 16 };
     tree.bytes = tree.inodes = 0;
-    bool ok = nftw(path, count_entry, OPEN_DIRECTORIES, FTW_PHYS | FTW_MOUNT) == 0;
+    bool ok = walk_tree(path, count_entry) == 0;
     *bytes = tree.bytes;
     *inodes = tree.inodes;
     return ok;

@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/linux/remove_tree.h"
 #include "common/pod/volume_checks.h"
+#include "kubelet/files/walk.h"
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -74,17 +75,17 @@ static bool later(const struct timespec *a, const struct timespec *b)
 }
 
 /* Without those made after `written`: a runtime makes a file where a container mounts one below the volume. */
-static size_t count_files(const char *dir, const struct timespec *written)
+static size_t count_files(const char *dir, const struct timespec *written, int depth)
 {
     size_t n = 0;
-    DIR *d = opendir(dir);
+    DIR *d = depth < WALK_DEPTH_MAX ? opendir(dir) : NULL; /* a deeper set is written again each time */
     for (struct dirent *e; d && (e = readdir(d));) {
         if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
             continue;
         cleanup_free char *path = mem_printf("%s/%s", dir, e->d_name);
         struct stat st;
         if (lstat(path, &st) == 0 && S_ISDIR(st.st_mode))
-            n += count_files(path, written);
+            n += count_files(path, written, depth + 1);
         else
             n += !later(&st.st_mtim, written);
     }
@@ -101,7 +102,7 @@ static bool unchanged(const char *current, const char *data_link, const struct p
             return false;
     }
     struct stat link; /* made when the set was complete */
-    return lstat(data_link, &link) == 0 && count_files(current, &link.st_mtim) == p->count;
+    return lstat(data_link, &link) == 0 && count_files(current, &link.st_mtim, 0) == p->count;
 }
 
 static bool write_payload_file(const char *dir, const struct payload_file *f, long gid, struct error **err)

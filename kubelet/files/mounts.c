@@ -4,7 +4,6 @@
 #include "kubelet/files/mounts.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <mntent.h>
 #include <string.h>
 #include <sys/mount.h>
@@ -14,6 +13,7 @@
 #include "common/base/mem.h"
 #include "common/linux/mount_flags.h"
 #include "kubelet/files/beneath.h"
+#include "kubelet/files/walk.h"
 
 /* As the kernel names it: the root directory may lie behind a symbolic link. dir itself is not
  * touched, as what is mounted there may not answer. */
@@ -104,21 +104,27 @@ static int open_in_volume(const char *path)
 
 /* As in Kubernetes, a file that cannot be changed does not keep the pod from starting: it may have
  * been deleted just now, or be on a file system without owners. */
-static int give_to_group(const char *path, const struct stat *seen, int type, struct FTW *ftw)
+static void give_to_group(const char *path)
 {
-    (void)seen, (void)type, (void)ftw;
     cleanup_close int fd = open_in_volume(path);
     struct stat st;
     if (fd < 0 || fstat(fd, &st) != 0 ||
         (fchownat(fd, "", (uid_t)-1, walk.group, AT_EMPTY_PATH) != 0 && errno == ENOENT) ||
         S_ISLNK(st.st_mode))
-        return 0;
+        return;
     mode_t mode = (st.st_mode & 07777) | 0660;
     if (S_ISDIR(st.st_mode))
         mode |= S_ISGID | 0110;
     cleanup_free char *opened = mem_printf("/proc/self/fd/%d", fd);
     chmod(opened, mode);
-    return 0;
+}
+
+static int visit_entry(const char *path, const struct stat *seen, int type, struct FTW *ftw)
+{
+    (void)seen;
+    if (ftw->level > 0 || type != FTW_D)
+        give_to_group(path);
+    return walk_next(type, ftw);
 }
 
 bool apply_fs_group(const char *dir, int64_t gid, struct error **err)
@@ -127,11 +133,11 @@ bool apply_fs_group(const char *dir, int64_t gid, struct error **err)
     walk.group = (gid_t)gid;
     walk.root = root;
     walk.root_length = strlen(dir);
-    /* The root comes last, because OnRootMismatch takes it as proof of the rest. */
-    if (root < 0 || nftw(dir, give_to_group, 16, FTW_PHYS | FTW_MOUNT | FTW_DEPTH) != 0) {
+    if (root < 0 || walk_tree(dir, visit_entry) != 0) {
         error_set_errno(err, errno, "set group of %s", dir);
         return false;
     }
+    give_to_group(dir); /* last, because OnRootMismatch takes the root as proof of the rest */
     return true;
 }
 

@@ -12,7 +12,9 @@
 #include <unistd.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/thread.h"
 #include "common/base/timefmt.h"
+#include "kubelet/cgroup/usage.h"
 #include "kubelet/credential/token.h"
 #include "kubelet/files/atomic.h"
 #include "kubelet/files/mounts.h"
@@ -396,7 +398,57 @@ START_TEST(nothing_mounted_is_removed)
 }
 END_TEST
 
-START_TEST(deep_trees_are_removed)
+/* What any container can do in an emptyDir. */
+START_TEST(teardown_follows_no_link_of_a_container)
+{
+    cleanup_free char *root = directory(), *outside = mem_printf("%s/outside", root), *file = mem_printf("%s/precious", outside);
+    cleanup_free char *pod = mem_printf("%s/pods/u", root), *volume = mem_printf("%s/volumes/kubernetes.io~empty-dir/v", pod);
+    ck_assert(make_directories(volume, 0777, NULL) && make_directories(outside, 0755, NULL));
+    ck_assert(buf_write_file_atomic(file, "x", 1, 0644, NULL));
+    const char *const targets[] = {outside, file, "../../../../../outside", "."};
+    for (size_t i = 0; i < ARRAY_LEN(targets); i++) {
+        cleanup_free char *link = mem_printf("%s/%zu", volume, i);
+        ck_assert_int_eq(symlink(targets[i], link), 0);
+        ck_assert_int_eq(access(link, F_OK), 0);
+    }
+    bool is_removed = volumes_teardown(&(struct volume_node){.root_dir = root}, "u", NULL);
+    expect_file(outside, "precious", "x");
+    ck_assert(is_removed && access(pod, F_OK) != 0);
+    ck_assert(remove_tree(root, NULL));
+}
+END_TEST
+
+/* Runs on a thread with the usual small stack. */
+static void *measure_and_give_to_group(void *dir)
+{
+    uint64_t bytes, inodes;
+    return usage_of_tree(dir, &bytes, &inodes) && inodes > 200 && apply_fs_group(dir, getgid(), NULL) ? dir : NULL;
+}
+
+/* The second write compares with what the first one has left. */
+static void *write_twice(void *dir)
+{
+    cleanup_buf struct buf path = {0};
+    while (path.len < 3900)
+        buf_adds(&path, "d/");
+    buf_adds(&path, "file");
+    cleanup_payload struct payload p = {0};
+    add(&p, path.data, "x");
+    return atomic_write(dir, &p, -1, NULL, NULL) && atomic_write(dir, &p, -1, NULL, NULL) ? dir : NULL;
+}
+
+START_TEST(an_item_with_a_deep_path_is_written)
+{
+    cleanup_free char *dir = directory();
+    pthread_t writer;
+    void *written = NULL;
+    ck_assert(thread_start(&writer, write_twice, dir) && pthread_join(writer, &written) == 0);
+    ck_assert_ptr_nonnull(written);
+    ck_assert(remove_tree(dir, NULL));
+}
+END_TEST
+
+START_TEST(deep_trees_are_walked_and_removed)
 {
     enum { DEPTH = 3000 }; /* longer than any path may be */
     cleanup_free char *dir = directory();
@@ -409,6 +461,12 @@ START_TEST(deep_trees_are_removed)
         at = next;
     }
     close(at);
+    pthread_t walker;
+    void *walked = NULL;
+    ck_assert(thread_start(&walker, measure_and_give_to_group, dir) && pthread_join(walker, &walked) == 0);
+    ck_assert_ptr_nonnull(walked);
+    struct stat st;
+    ck_assert(stat(dir, &st) == 0 && (st.st_mode & S_ISGID));
     struct error *err = NULL;
     ck_assert_msg(remove_tree(dir, &err), "%s", error_message(err));
     ck_assert_int_ne(access(dir, F_OK), 0);
@@ -471,6 +529,7 @@ int main(void)
 {
     Suite *s = suite_create("kubelet volumes");
     TCase *t = tcase_create("all");
+    tcase_set_timeout(t, 60);
     tcase_add_test(t, atomic_sets);
     tcase_add_test(t, atomic_keeps_mount_points);
     tcase_add_test(t, payload_paths);
@@ -481,7 +540,9 @@ int main(void)
     tcase_add_test(t, huge_pages);
     tcase_add_test(t, subpaths);
     tcase_add_test(t, nothing_mounted_is_removed);
-    tcase_add_test(t, deep_trees_are_removed);
+    tcase_add_test(t, an_item_with_a_deep_path_is_written);
+    tcase_add_test(t, teardown_follows_no_link_of_a_container);
+    tcase_add_test(t, deep_trees_are_walked_and_removed);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
