@@ -329,7 +329,10 @@ static Runtime__V1__DNSConfig *dns_config(struct arena *a, const struct translat
                 dns->options[kept++] = dns->options[i];
         }
         dns->n_options = kept;
-        append_unique(a, &dns->options, &dns->n_options, value && *value ? arena_printf(a, "%s:%s", name, value) : name);
+        char *option = value && *value ? arena_printf(a, "%s:%s", name, value) : copy(a, name);
+        for (char *end = option; (end = strpbrk(end, "\r\n"));) /* the API accepts any text, but it must not add lines */
+            *end = ' ';
+        append_unique(a, &dns->options, &dns->n_options, option);
     }
     return dns;
 }

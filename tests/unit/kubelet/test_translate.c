@@ -114,6 +114,9 @@ START_TEST(dns_and_namespaces)
     ck_assert_int_eq(c->dns_config->n_options, 2);
     ck_assert_str_eq(c->dns_config->options[0], "edns0");
     ck_assert_str_eq(c->dns_config->options[1], "ndots:3");
+    json_set(pod, "spec.dnsConfig.options", parse("[{\"name\":\"a\\nsearch b\",\"value\":\"1\\nnameserver 1.2.3.5\"}]"));
+    c = translate_sandbox(&a, &node, pod, 0, "/x");
+    ck_assert_str_eq(c->dns_config->options[0], "a search b:1 nameserver 1.2.3.5"); /* on one line */
 }
 END_TEST
 
