@@ -148,7 +148,7 @@ cJSON *static_pod_parse(const char *text, size_t len, const char *file, const ch
     json_map_set_str(notes, ANNOTATION_HASH, hash);
     json_map_set_str(notes, ANNOTATION_SEEN, time_format_micro(time_now_micros(), now));
     json_map_set_str(notes, ANNOTATION_SOURCE, "file");
-    json_map_set(notes, ANNOTATION_MIRROR, NULL);
+    json_map_set_str(notes, ANNOTATION_MIRROR, NULL);
     json_set_str(pod, "spec.nodeName", node_name);
     /* It stays whatever becomes of the node. */
     cJSON *tolerations = json_ensure_array(pod, "spec.tolerations"), *all = cJSON_CreateObject();

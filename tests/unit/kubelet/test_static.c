@@ -30,6 +30,11 @@ START_TEST(test_defaults)
         "file");
     ck_assert(!is_mirror_pod(pod) && pod_is_critical(pod));
     ck_assert_str_eq(json_str(json_path(pod, "spec.tolerations")->child, "operator"), "Exists");
+    cleanup_json cJSON *copied =
+        parse("{apiVersion: v1, kind: Pod, spec: {containers: [{name: c, image: i}]}, metadata: "
+              "{name: web, annotations: {kubernetes.io/config.mirror: x}}}",
+              NULL);
+    ck_assert(copied && !is_mirror_pod(copied));
 }
 END_TEST
 
