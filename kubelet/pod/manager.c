@@ -168,6 +168,16 @@ struct pod *pods_predecessor(struct pod *p)
     return found;
 }
 
+/* A new reference. Only the kubelet may say where a pod comes from: one from a file is critical, so it is never evicted. */
+static struct kube_object *without_source(const struct kube_object *pod)
+{
+    if (!json_get(json_path(pod->json, "metadata.annotations"), "kubernetes.io/config.source"))
+        return kube_object_ref((struct kube_object *)pod);
+    cJSON *copy = json_dup(pod->json);
+    json_map_set_str(json_path(copy, "metadata.annotations"), "kubernetes.io/config.source", NULL);
+    return kube_object_new(copy);
+}
+
 void pods_handle_event(void *kubelet, enum informer_event event, const struct kube_object *old,
                        const struct kube_object *new_object)
 {
@@ -188,8 +198,9 @@ void pods_handle_event(void *kubelet, enum informer_event event, const struct ku
     /* A name given anew while we did not look: what had it is gone. */
     if (event == INFORMER_UPDATED && strcmp(old->uid, o->uid) != 0)
         pods_handle_event(k, INFORMER_DELETED, old, NULL);
+    cleanup_object struct kube_object *own = without_source(o);
     if (!p) {
-        pods_add(k, (struct kube_object *)o, false);
+        pods_add(k, own, false);
         return;
     }
     pthread_mutex_lock(&p->lock);
@@ -202,7 +213,7 @@ void pods_handle_event(void *kubelet, enum informer_event event, const struct ku
     }
     if (newer(o->resource_version, p->object->resource_version) || event == INFORMER_DELETED || went_back) {
         kube_object_unref(p->object);
-        p->object = kube_object_ref((struct kube_object *)o);
+        p->object = kube_object_ref(own);
     }
     pthread_mutex_unlock(&p->lock);
     pod_wake(p);

@@ -236,7 +236,7 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
         cleanup_free char *dir = volume_directory(n, pod, volume);
         const struct pod_volume subject = {.node = n, .pod = pod, .declared = of_pod, .resolved = volume, .dir = dir};
         if (type->mount_by_runtime && n->runtime_mounts_images) {
-            if (!type->mount_by_runtime(&subject, subpath, absolute, out, err))
+            if (!subpath_check(subpath, err) || !type->mount_by_runtime(&subject, subpath, absolute, out, err))
                 return false;
             continue;
         }

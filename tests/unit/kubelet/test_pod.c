@@ -910,6 +910,44 @@ START_TEST(has_the_runtime_mount_an_image)
 }
 END_TEST
 
+START_TEST(gives_the_runtime_no_subpath_that_leaves_an_image)
+{
+    k.volumes.runtime_mounts_images = true;
+    k.runtime_name = (char *)"cri-o";
+    create("{\"volumes\":[{\"name\":\"v\",\"image\":{\"reference\":\"data:1\",\"pullPolicy\":\"Never\"}}],\"containers\":["
+           "{\"name\":\"app\",\"image\":\"i:1\",\"env\":[{\"name\":\"UP\",\"value\":\"..\"}],"
+           "\"volumeMounts\":[{\"name\":\"v\",\"mountPath\":\"/v\",\"subPathExpr\":\"$(UP)/etc\"}]}]}");
+    wait_event("unable to provision SubPath `../etc`: must not contain '..'");
+    ck_assert_int_eq(calls("Create(app)"), 0);
+}
+END_TEST
+
+START_TEST(cannot_make_itself_critical_by_an_annotation)
+{
+    stored = parse("{\"metadata\":{\"name\":\"web\",\"namespace\":\"default\",\"uid\":\"u1\",\"resourceVersion\":\"1\","
+                   "\"annotations\":{\"kubernetes.io/config.source\":\"file\"}},\"spec\":" SIMPLE "}");
+    for (int i = 0; i < 2; i++) {
+        change("metadata.generation", cJSON_CreateNumber(i + 1));
+        tell(i ? INFORMER_UPDATED : INFORMER_ADDED);
+        cleanup_pod struct pod *p = pods_find(&k, "default", "web");
+        pthread_mutex_lock(&p->lock);
+        bool is_critical = pod_is_critical(p->object->json);
+        pthread_mutex_unlock(&p->lock);
+        ck_assert(!is_critical);
+    }
+}
+END_TEST
+
+START_TEST(does_not_ask_for_an_optional_object_with_an_impossible_name)
+{
+    create("{\"volumes\":[{\"name\":\"v\",\"configMap\":{\"name\":\"settings/..\",\"optional\":true}}],\"containers\":["
+           "{\"name\":\"app\",\"image\":\"i:1\",\"volumeMounts\":[{\"name\":\"v\",\"mountPath\":\"/v\"}]}]}");
+    wait_call("Start(app)");
+    cleanup_free char *key = mem_printf("%s/pods/u1/volumes/kubernetes.io~configmap/v/a", root);
+    ck_assert_int_ne(access(key, F_OK), 0);
+}
+END_TEST
+
 START_TEST(leaves_no_image_behind)
 {
     cleanup_free char *layers = make_layers(1), *dir = mem_printf("%s/pods/u1", root);
@@ -1147,6 +1185,9 @@ int main(void)
     tcase_add_test(t, waits_for_its_image);
     tcase_add_test(t, shows_an_image);
     tcase_add_test(t, has_the_runtime_mount_an_image);
+    tcase_add_test(t, gives_the_runtime_no_subpath_that_leaves_an_image);
+    tcase_add_test(t, cannot_make_itself_critical_by_an_annotation);
+    tcase_add_test(t, does_not_ask_for_an_optional_object_with_an_impossible_name);
     tcase_add_test(t, leaves_no_image_behind);
     tcase_add_test(t, shows_an_image_of_many_layers);
     tcase_add_test(t, waits_for_the_image_of_a_volume);
