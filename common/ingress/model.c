@@ -92,6 +92,8 @@ static cJSON *ingress_json(const struct ingress *i)
     cJSON *o = json_dup(i->settings.document);
     json_map_set_str(o, "ingress", i->key);
     json_map_set_str(o, "closed", i->settings.closed);
+    if (i->settings.protects)
+        json_set_bool(o, "protects", true);
     json_map_set_str(o, "default-backend", i->default_backend);
     json_map_set_str(o, "auth-backend", i->auth_backend);
     json_map_set_str(o, "mirror-backend", i->mirror_backend);

@@ -69,7 +69,7 @@ check_output "whole elements only" '^a /foobar ' get paths.test /foobar
 check_output "the longer prefix" '^c /foo/bar/x ' get paths.test /foo/bar/x
 check_output "exact before prefix" '^d /foo/bar ' get paths.test /foo/bar
 check_output "a prefix's last slash does not count" '^c /end ' get paths.test /end
-check_output "dots in a path do not lead elsewhere" '^a /foo/../x ' get paths.test /foo/../x
+check_output "dots in a path do not lead elsewhere" '^a /x ' get paths.test /foo/../x
 check_output "the query is passed on as it is" '^b /foo/%20x\?y=%2F ' get paths.test '/foo/%20x?y=%2F'
 check_output "a wildcard host" '^b / host=any.wild.test' get any.wild.test /
 check_output "an exact host before a wildcard" '^c ' get exact.wild.test /

@@ -72,6 +72,16 @@ function access.address_allowed(settings, global)
     return (not settings.allow or within(address, settings.allow)) and (not settings.allow_too or within(address, settings.allow_too))
 end
 
+-- ngx.re.match for an expression that chooses a rule. If it runs away, the request fails, because the next rule may allow more.
+function access.match_rule(text, expression, options)
+    local captures, err = ngx.re.match(text, expression, options)
+    if err then
+        ngx.log(ngx.ERR, "cannot match ", expression, ": ", err)
+        return ngx.exit(ngx.HTTP_INTERNAL_SERVER_ERROR)
+    end
+    return captures
+end
+
 -- As nginx's map: a whole text in any case, or "~" or "~*" and an expression. One that runs away counts as a match.
 local function matches_any(value, patterns)
     for _, pattern in ipairs(patterns) do

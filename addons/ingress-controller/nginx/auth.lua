@@ -67,7 +67,7 @@ function auth.sign_in()
     if not query or not string.find("&" .. query, "&" .. parameter .. "=", 1, true) then
         local var = ngx.var
         target = target .. (query and "&" or "?") .. parameter .. "=" .. var.ingress_proto .. "://" .. var.ingress_client_host ..
-            ngx.escape_uri(var.request_uri)
+            ngx.escape_uri(var.ingress_request_uri)
     end
     return ngx.redirect(target, 302)
 end

@@ -11,12 +11,12 @@ function error_pages.watch(request, pages)
     request.pages = pages
     var.ingress_turn = cjson.encode({
         ingress = request.settings.ingress, backend = var.ingress_backend, server = var.ingress_server, scheme = var.ingress_scheme,
-        timeouts = var.ingress_timeouts, uri = var.ingress_uri, hash = request.hash or nil, path = request.path, host = var.ingress_host,
+        timeouts = var.ingress_timeouts, hash = request.hash or nil, path = request.path, host = var.ingress_host,
         ssl_name = var.ingress_ssl_name, secured = var.ingress_secured, pair = var.ingress_pair, https = var.scheme == "https",
     })
 end
 
--- The second turn.
+-- The second turn. Its request target is the $ingress_uri of the first.
 function error_pages.pass()
     local var = ngx.var
     local turn = cjson.decode(var.http_x_ingress_turn or "")
@@ -27,7 +27,7 @@ function error_pages.pass()
     local request = requests.new()
     request.settings, request.hash, request.path, request.second_turn = settings, turn.hash, turn.path, true
     var.ingress_backend, var.ingress_server, var.ingress_scheme = turn.backend, turn.server, turn.scheme
-    var.ingress_timeouts, var.ingress_uri, var.ingress_ssl_name = turn.timeouts, turn.uri, turn.ssl_name
+    var.ingress_timeouts, var.ingress_uri, var.ingress_ssl_name = turn.timeouts, var.request_uri, turn.ssl_name
     var.ingress_secured, var.ingress_pair = turn.secured, turn.pair
     ngx.req.clear_header("X-Ingress-Turn")
     return ngx.exec("@second_turn")
@@ -51,7 +51,7 @@ function error_pages.prepare(status, request, pages, backend)
     local ns, service, port = string.match(backend or "", "^([^/]*)/([^/]*)/(.*)$")
     set("X-Code", status)
     set("X-Format", var.http_accept)
-    set("X-Original-URI", var.request_uri)
+    set("X-Original-URI", var.ingress_request_uri)
     set("X-Namespace", ns)
     set("X-Ingress-Name", settings.ingress and string.match(settings.ingress, "/(.*)$"))
     set("X-Service-Name", service)

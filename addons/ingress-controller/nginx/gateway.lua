@@ -2,6 +2,8 @@
 -- one that matches is found, and its rule's filters are applied.
 local state = require "state"
 local paths = require "paths"
+local request_path = require "request_path"
+local access = require "access"
 local answer = require "answer"
 local balancer = require "balancer"
 local requests = require "requests"
@@ -59,11 +61,13 @@ end
 
 -- /foo matches /foo, /foo/ and /foo/bar, but not /foobar.
 local function matches_path(match, uri)
-    local kind, path, length = match.type, match.path, match.length
-    if kind == "exact" then
+    if match.type == "regex" then
+        return access.match_rule(uri, match.path, "jos") ~= nil
+    end
+    match.text = match.text or request_path.decode(match.path)
+    local path, length = match.text, #match.text
+    if match.type == "exact" then
         return uri == path
-    elseif kind == "regex" then
-        return ngx.re.find(uri, path, "jo") ~= nil
     end
     return length == 1 or (sub(uri, 1, length) == path and (#uri == length or byte(uri, length + 1) == SLASH))
 end
@@ -73,16 +77,16 @@ local function matches_pairs(wanted, lookup)
     for i = 1, #wanted do
         local pair = wanted[i]
         local value = lookup(pair[1])
-        if not value or (pair[3] and not ngx.re.find(value, pair[2], "jo")) or (not pair[3] and value ~= pair[2]) then
+        if not value or (pair[3] and not access.match_rule(value, pair[2], "jo")) or (not pair[3] and value ~= pair[2]) then
             return false
         end
     end
     return true
 end
 
-local function request_of()
+local function request_of(uri)
     local headers, query
-    local request = {uri = ngx.var.uri, method = ngx.req.get_method()}
+    local request = {uri = uri, method = ngx.req.get_method()}
     function request.header(name)
         headers = headers or ngx.req.get_headers(0)
         local value = headers[name]
@@ -110,11 +114,11 @@ local function find_match(list, request)
 end
 
 -- The path after a redirect or a rewrite; nil: it stays.
-local function replaced(target, match, uri)
+local function replaced(target, match, path)
     if target.full then
         return target.full
     elseif target.prefix then
-        local rest = match.length == 1 and uri or sub(uri, match.length + 1)
+        local rest = request_path.part(path, match.text == "/" and 1 or #match.text + 1, -1)
         if rest == "" then
             return target.prefix ~= "" and target.prefix or "/"
         end
@@ -123,19 +127,19 @@ local function replaced(target, match, uri)
 end
 
 -- own_port: where the client came to.
-local function redirect(target, match, own_port)
+local function redirect(target, match, path, own_port)
     local var = ngx.var
     local scheme = target.scheme or var.scheme
-    local path = replaced(target, match, paths.of_request())
+    local new_path = replaced(target, match, path)
     local port = target.port or (not target.scheme and own_port)
     local location = scheme .. "://" .. (target.host or var.host)
     if port and port ~= DEFAULT_PORTS[scheme] then
         location = location .. ":" .. string.format("%d", port)
     end
-    if path then
-        location = location .. paths.escape(path) .. (var.args and "?" .. var.args or "")
+    if new_path then
+        location = location .. request_path.escape(new_path) .. (var.args and "?" .. var.args or "")
     else
-        location = location .. var.request_uri
+        location = location .. var.ingress_request_uri
     end
     ngx.header["Location"] = location
     return answer.say(target.status, "")
@@ -178,15 +182,13 @@ local function choose(rule)
     return {""}
 end
 
-local function rewrite(target, match, h2c)
-    local path = replaced(target, match, paths.of_request())
+local function rewrite(target, match, path)
+    local new_path = replaced(target, match, path)
     if target.host then
         set_header("Host", target.host)
     end
-    if path and h2c then
-        ngx.req.set_uri(path)
-    elseif path then
-        paths.ask_for(path)
+    if new_path then
+        paths.ask_for(new_path)
     end
 end
 
@@ -236,7 +238,7 @@ local function mirror(mirrors, identity, count)
     return count
 end
 
-local function serve(rule, match, own_port)
+local function serve(rule, match, path, own_port)
     local var = ngx.var
     if rule.broken then
         return answer.say(500, "500 Internal Server Error")
@@ -245,7 +247,7 @@ local function serve(rule, match, own_port)
     if rule.cors and answer_cors(rule.cors) then
         return
     elseif rule.redirect then
-        return redirect(rule.redirect, match, own_port)
+        return redirect(rule.redirect, match, path, own_port)
     end
     local chosen = choose(rule)
     local backend, filters = chosen[1], chosen[3] or {}
@@ -258,7 +260,7 @@ local function serve(rule, match, own_port)
     if filters.cors and answer_cors(filters.cors) then
         return
     elseif filters.redirect then
-        return redirect(filters.redirect, match, own_port)
+        return redirect(filters.redirect, match, path, own_port)
     end
     local h2c = rule.grpc or rule.h2c and rule.h2c[backend]
     backend = apply_tls_policy(backend, match.identity, h2c)
@@ -267,13 +269,14 @@ local function serve(rule, match, own_port)
         return answer.say(503, "503 Service Temporarily Unavailable")
     end
     var.ingress_server = balancer.server_of(backend)
+    var.ingress_uri = var.ingress_request_uri
     set_timeouts(rule.timeouts)
     for _, list in ipairs({rule, filters}) do
         if list.request then
             modify_request(list.request)
         end
         if list.rewrite then
-            rewrite(list.rewrite, match, h2c)
+            rewrite(list.rewrite, match, path)
         end
     end
     local mirrored = mirror(filters.mirrors, match.identity, mirror(rule.mirrors, match.identity, 0)) > 0
@@ -330,21 +333,28 @@ function gateway.shared_client_rule(host)
     return owner and client_rule(document, scheme.spaces[owner], host), owner and scheme.exact and scheme.exact[host]
 end
 
--- A request is one listener's, that of the most specific host.
-local function route_by(document, listeners, host, own_port)
+-- A request is one listener's, that of the most specific host. Returns the match, or nil.
+local function find_in_listeners(document, listeners, host, uri)
     local listener = each_host(listeners or {}, host)()
     if not listener then
         return
     end
-    local request = request_of()
+    local request = request_of(uri)
     for list in each_host(listener, host) do
         local match = find_match(list, request)
         if match then
-            check_client(document, match)
-            serve(document.rules[match.rule], match, own_port)
-            return true
+            local rule = document.rules[match.rule]
+            match.guard = (rule.broken or rule.total == 0) and rule or document.clients[match.clients] -- see request_path.confine()
+            match.document = document
+            return match
         end
     end
+end
+
+-- own_port: where the client came to, if that is not the shared address.
+function gateway.serve(match, path, own_port)
+    check_client(match.document, match)
+    return serve(match.document.rules[match.rule], match, path, own_port or DEFAULT_PORTS[ngx.var.scheme])
 end
 
 -- Is this host somebody's by its whole name?
@@ -353,13 +363,12 @@ function gateway.knows(host)
     return scheme and scheme.exact and scheme.exact[host]
 end
 
--- Serves a request to the address of all Gateways; returns if no route has it. A host there is that of one namespace: the one that had it
--- first.
-function gateway.route(host)
+-- The match for a request to the address of all Gateways, or nil. A host there is that of one namespace: the one that had it first.
+function gateway.find(host, uri)
     local document = state.get("gateway", build)
     local scheme = document.shared[ngx.var.scheme]
     local owner = scheme and each_host(scheme.owners or {}, host)()
-    return owner and route_by(document, scheme.spaces[owner], host, DEFAULT_PORTS[ngx.var.scheme])
+    return owner and find_in_listeners(document, scheme.spaces[owner], host, uri)
 end
 
 -- Browsers use one HTTP/2 connection for all hosts of its certificate: one that was made for another listener must be made anew.
@@ -370,7 +379,7 @@ local function is_misdirected(own)
 end
 
 -- Serves a request that has come by a port of one Gateway alone; false: this is none.
-function gateway.route_own(port)
+function gateway.route_own(port, path)
     local document = state.get("gateway", build)
     local own = document.ports[port]
     if own then
@@ -379,8 +388,16 @@ function gateway.route_own(port)
             answer.say(421, "421 Misdirected Request")
         end
         check_client(document, own)
-        if not route_by(document, own.listeners, ngx.var.host, own.port) then
+        local function find_rule(uri)
+            return find_in_listeners(document, own.listeners, ngx.var.host, uri)
+        end
+        local match = find_rule(path.text)
+        if not match then
             answer.say(404, "404 Not Found")
+        elseif not request_path.confine(path, match, find_rule) then
+            answer.say(400, "400 Bad Request")
+        else
+            gateway.serve(match, path, own.port)
         end
     end
     return own ~= nil

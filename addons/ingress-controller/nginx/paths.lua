@@ -1,53 +1,30 @@
--- Paths of requests and the texts that annotations make of them.
+-- The paths, URLs and headers that annotations and filters make of a request.
+local answer = require "answer"
+local request_path = require "request_path"
 local requests = require "requests"
 local paths = {}
 local gsub, find, sub = string.gsub, string.find, string.sub
 
--- What stands for a slash that the client has written as %2F: no path that nginx takes has a zero.
-local SLASH = "\0"
-
-local function decode(code)
-    return code:lower() == "2f" and SLASH or string.char(tonumber(code, 16))
-end
-
--- The path as nginx' own $uri (decoded, without . and .. and doubled slashes), but %2F is no slash.
-function paths.of_request()
-    local var = ngx.var
-    local raw = var.request_uri
-    if not find(raw, "%%2[Ff]") then
-        return var.uri
-    end
-    raw = gsub(gsub(raw, "%?.*$", ""), "%%(%x%x)", decode)
-    local parts = {}
-    for part in string.gmatch(raw, "[^/]+") do
-        if part == ".." then
-            parts[#parts] = nil
-        elseif part ~= "." then
-            parts[#parts + 1] = part
-        end
-    end
-    local path = "/" .. table.concat(parts, "/")
-    return #path > 1 and sub(raw, -1) == "/" and path .. "/" or path
-end
-
-function paths.escape(path)
-    return (gsub(ngx.escape_uri(path, 0), "%%00", "%%2F"))
-end
-
--- The next server is asked for this path instead of the client's; query nil: the client's.
+-- The backend is asked for this path instead of the client's; query nil: the client's. The request is refused if the parts of the path
+-- join to a dot segment, as "/static/" and ".." do.
 function paths.ask_for(path, query)
+    path = gsub(path, "^[/%z]*", "/")
+    if request_path.has_dot_segment(path) then
+        return answer.say(400, "400 Bad Request")
+    end
     query = query or ngx.var.args
-    ngx.var.ingress_uri = paths.escape(path) .. (query and query ~= "" and "?" .. query or "")
+    ngx.var.ingress_uri = request_path.escape(path) .. (query and query ~= "" and "?" .. query or "")
 end
 
 -- The variables that annotations may name: nginx' own, and those that ingress-nginx has beside them.
 local variables = {}
-for name in string.gmatch("host http_host scheme request_uri uri document_uri args is_args query_string remote_addr binary_remote_addr " ..
+for name in string.gmatch("host http_host scheme args is_args query_string remote_addr binary_remote_addr " ..
                           "remote_port remote_user request_method request_length server_name server_protocol content_type content_length " ..
                           "request_id msec time_iso8601 ssl_protocol ssl_cipher ssl_server_name proxy_add_x_forwarded_for", "%S+") do
     variables[name] = true
 end
-local others = {req_id = "ingress_request_id", pass_access_scheme = "ingress_proto", best_http_host = "http_host",
+local others = {request_uri = "ingress_request_uri", uri = "uri", document_uri = "uri",
+                req_id = "ingress_request_id", pass_access_scheme = "ingress_proto", best_http_host = "http_host",
                 server_port = "ingress_client_port", pass_port = "ingress_client_port", pass_server_port = "ingress_client_port"}
 
 -- Those that tell of the Ingress and of where the request goes.
@@ -77,7 +54,7 @@ end
 
 local function variable(name)
     if name == "escaped_request_uri" then
-        return ngx.escape_uri(ngx.var.request_uri)
+        return ngx.escape_uri(ngx.var.ingress_request_uri)
     elseif variables[name] or find(name, "^http_") or find(name, "^arg_") or find(name, "^cookie_") or find(name, "^ssl_client_") then
         return ngx.var[name] or ""
     end
@@ -98,12 +75,17 @@ local function substitute(text, captures, of_capture, of_variable)
             return (value and of_capture(value) or "") .. sub(name, 2) .. rest
         end
         local named = captures and captures[name]
-        return (named and of_capture(named) or of_variable(variable(name))) .. rest
+        return (named and of_capture(named) or of_variable(variable(name), name)) .. rest
     end))
 end
 
 local function one_word(text)
     return (gsub(text, "[%c%s\127-\255]", hexadecimal))
+end
+
+-- $uri is decoded, so in a URL or a header it would be decoded twice.
+local function escape_variable(text, name)
+    return others[name] == "uri" and request_path.escape(text) or one_word(text)
 end
 
 local function unchanged(text)
@@ -116,12 +98,12 @@ end
 
 -- A text that may have blanks, such as a header: only what variables stand for is one word. captures: for $1 to $9.
 function paths.fill(text, captures)
-    return find(text, "$", 1, true) and substitute(text, captures, one_word, one_word) or text
+    return find(text, "$", 1, true) and substitute(text, captures, one_word, escape_variable) or text
 end
 
 -- The same with the captures of the request's path, which are escaped as a path is.
 function paths.fill_from_path(text, captures)
-    return find(text, "$", 1, true) and substitute(text, captures, paths.escape, one_word) or text
+    return find(text, "$", 1, true) and substitute(text, captures, request_path.escape, escape_variable) or text
 end
 
 -- Whatever a client has written, the result is one word of one line. captures: of the request's path.
@@ -143,22 +125,21 @@ end
 -- Where a redirect leads. A capture never turns a path into another host's URL ("//host").
 function paths.url(target, captures)
     local path, query = string.match(target, "^([^?]*)(.*)$")
-    return gsub(paths.expand(path, captures), "^/[/\\]+", "/") .. substitute(query, captures, query_value, one_word)
+    return gsub(paths.expand(path, captures), "^/[/\\]+", "/") .. substitute(query, captures, query_value, escape_variable)
 end
 
 -- Splits a rewrite's target into its path and the query to send: the target's own, then the client's unless the target ends with "?".
 local function split_target(target, captures)
     local path, query = string.match(target, "^([^?]*)%??(.-)%??$")
     local own = sub(target, -1) ~= "?" and ngx.var.args or ""
-    query = substitute(query, captures, query_value, one_word)
+    query = substitute(query, captures, query_value, escape_variable)
     return path, query .. (query ~= "" and own ~= "" and "&" or "") .. own
 end
 
 -- rewrite-target with a path.
 function paths.rewrite(target, captures)
     local path, query = split_target(target, captures)
-    path = substitute(path, captures, unchanged, unchanged)
-    paths.ask_for(sub(path, 1, 1) == "/" and path or "/" .. path, query)
+    paths.ask_for(substitute(path, captures, unchanged, unchanged), query)
 end
 
 -- rewrite-target with a URL: where the client is sent.

@@ -4,6 +4,7 @@ local state = require "state"
 local gateway = require "gateway"
 local requests = require "requests"
 local paths = require "paths"
+local request_path = require "request_path"
 local access = require "access"
 local clients = require "clients"
 local balancer = require "balancer"
@@ -13,6 +14,7 @@ local router = {}
 local find, sub, byte = string.find, string.sub, string.byte
 local SLASH = byte("/")
 local DEFAULT_BODY_SIZE = 1048576
+local PATH_OPTIONS = "ijos" -- "." also matches the line break of a %0A
 
 -- --- the document ---
 
@@ -62,6 +64,12 @@ local function prepare_location(location, server, ingresses, global)
     location.no_auth = listed(location.path, global["no-auth-locations"])
     -- One token's path, as an ACME client adds it. The CA that asks for it has no client certificate.
     location.is_challenge = location.no_auth and find(location.path, "^/%.well%-known/acme%-challenge/[%w_-]+$") ~= nil
+    location.text = request_path.decode(location.path)
+    if location.closed or location.no_auth or location.type == "host" then -- see request_path.confine()
+        location.guard = location
+    elseif location.settings.protects or location.settings.closed or server.client then
+        location.guard = location.settings
+    end
     for _, canary in ipairs(location.canaries or {}) do
         canary.settings = ingresses[canary.of]
     end
@@ -118,11 +126,11 @@ end
 -- Returns the location, and an expression's captures. A path that another Ingress has made an expression still matches as it is written.
 local function match(server, uri)
     for _, location in ipairs(server.locations) do
-        local kind, path = location.type, location.path
-        local captures = location.expression and ngx.re.match(uri, location.expression, "ijo")
+        local kind, path = location.type, location.text
+        local captures = location.expression and access.match_rule(uri, location.expression, PATH_OPTIONS)
         if captures then
             return location, captures
-        elseif (kind == "exact" and uri == path) or (kind == "prefix" and matches_prefix(uri, path, location.length)) then
+        elseif (kind == "exact" and uri == path) or (kind == "prefix" and matches_prefix(uri, path, #path)) then
             return location
         end
     end
@@ -169,29 +177,24 @@ function router.rejects_handshake(host)
 end
 
 -- The host's own rules, those of a wildcard for it, then those for all hosts. HTTPRoutes come after the rules of Ingresses for as
--- exact a host; they answer themselves.
-local function find_location(servers, patterns, host, uri)
-    local server = servers[host]
+-- exact a host. Returns a location or a route's match (which has a `rule`) or nil, the server, and the captures.
+local function find_location(document, host, uri)
+    local servers = document.servers
+    local server, location, captures = servers[host], nil, nil
     if not server then
-        if gateway.knows(host) then
-            gateway.route(host)
-        end
-        server = server_by_pattern(servers, patterns, host)
+        location = gateway.knows(host) and gateway.find(host, uri)
+        server = not location and server_by_pattern(servers, document.patterns, host)
     end
-    local location, captures
     if server then
         location, captures = match(server, uri)
     end
-    if not location then
-        gateway.route(host)
-        location = redirecting_root(server, uri)
-    end
+    location = location or gateway.find(host, uri) or redirecting_root(server, uri)
     if not location and servers[""] then
         server = server or servers[""]
         location, captures = match(servers[""], uri)
         location = location or redirecting_root(servers[""], uri)
     end
-    return server, location, captures
+    return location, server, captures
 end
 
 -- --- what is answered here ---
@@ -206,9 +209,9 @@ local function redirect_to_tls(server, location, settings)
 end
 
 -- Where an annotation sends the client; nil: nowhere.
-local function redirect_of(location, captures)
+local function redirect_of(location, path, captures)
     local var, settings = ngx.var, location.settings
-    if location.app_root and var.uri == "/" then
+    if location.app_root and path.text == "/" then
         return var.ingress_proto .. "://" .. var.ingress_client_host .. location.app_root, 302
     elseif settings["temporal-redirect"] then
         return paths.url(settings["temporal-redirect"], captures), settings["temporal-redirect-code"] or 302
@@ -317,7 +320,7 @@ local function mirror(settings)
     local backend = settings["mirror-backend"]
     var.ingress_mirror_scheme = scheme
     var.ingress_mirror_host = settings["mirror-host"] and paths.expand(settings["mirror-host"]) or string.gsub(authority, ":%d+$", "")
-    var.ingress_mirror_uri = path == "" and var.request_uri or path
+    var.ingress_mirror_uri = path == "" and var.ingress_request_uri or path
     if backend and balancer.has_endpoints(backend) then
         var.ingress_mirror, var.ingress_mirror_server = backend, "mirror"
     else
@@ -380,7 +383,7 @@ local function enter(location, request, next)
     return ngx.exec(next)
 end
 
-local function serve(document, location, captures, request)
+local function serve(document, location, path, captures, request)
     local var, settings = ngx.var, location.settings
     local limit, length = settings["proxy-body-size"] or DEFAULT_BODY_SIZE, tonumber(var.http_content_length)
     if limit > 0 and length and length > limit then
@@ -415,7 +418,8 @@ local function serve(document, location, captures, request)
     prepare_connection(settings, document.global, captures)
     request.hash = settings["upstream-hash-by"] and paths.expand(settings["upstream-hash-by"], captures)
     -- The affinity cookie's path: a browser must send it with this request's path again.
-    request.path = location.type ~= "regex" and sub(var.uri, 1, location.length) == location.path and location.path or "/"
+    request.path = location.type ~= "regex" and sub(path.text, 1, location.length) == location.path and location.path or "/"
+    var.ingress_uri = var.ingress_request_uri
     if location.rewrite then
         paths.rewrite(location.rewrite, captures)
     end
@@ -430,24 +434,46 @@ local function serve(document, location, captures, request)
     return enter(location, request, limit_body(request, next, limit))
 end
 
+-- Is the Host header the host that the request is routed by, with at most a port? Backends and auth-url get that header, also inside URLs,
+-- but nginx prefers the host of an absolute request target, and accepts characters such as "?" and "@".
+local function has_one_host()
+    local host, header = ngx.var.host, ngx.var.http_host
+    if not find(host, "^[%w._-]+$") and not find(host, "^%[[%x:.]+%]$") then
+        return false
+    end
+    return not header or header == host or string.match(string.lower(header), "^(.-)%.?:%d*$") == host or
+        string.match(string.lower(header), "^(.-)%.?$") == host
+end
+
 function router.route()
     local var, document = ngx.var, routes()
+    local path = has_one_host() and request_path.read()
     if document.global.closed then
         return answer.say(503, "503 Service Temporarily Unavailable")
     elseif access.blocked(document.global) then
         return answer.say(403, "403 Forbidden")
-    elseif var.ingress_gateway ~= "" and gateway.route_own(var.ingress_gateway) then
+    elseif not path then
+        return answer.say(400, "400 Bad Request")
+    elseif var.ingress_gateway ~= "" and gateway.route_own(var.ingress_gateway, path) then
         return
     end
-    local server, location, captures = find_location(document.servers, document.patterns, var.host, var.uri)
+    local function find_rule(uri)
+        return find_location(document, var.host, uri)
+    end
+    local location, server, captures = find_rule(path.text)
+    if location and not request_path.confine(path, location, find_rule) then
+        return answer.say(400, "400 Bad Request")
+    elseif location and location.rule then
+        return gateway.serve(location, path)
+    end
     if not location then
         local other = document.redirects[var.host]
         if other then
-            return redirect(var.ingress_proto .. "://" .. other .. var.request_uri, tonumber(document.global["http-redirect-code"]))
+            return redirect(var.ingress_proto .. "://" .. other .. var.ingress_request_uri, tonumber(document.global["http-redirect-code"]))
         end
         local root = server and server ~= document.servers[""] and server.root
         if root and redirect_to_tls(server, root, root.settings) then
-            return redirect("https://" .. var.host .. var.request_uri, tonumber(document.global["http-redirect-code"]))
+            return redirect("https://" .. var.host .. var.ingress_request_uri, tonumber(document.global["http-redirect-code"]))
         end
         local fallback = document.global["default-backend"]
         if fallback and balancer.has_endpoints(fallback) then
@@ -469,7 +495,7 @@ function router.route()
         return answer.say(503, "503 Service Temporarily Unavailable")
     end
     if redirect_to_tls(server, location, settings) then
-        return redirect("https://" .. var.host .. var.request_uri, tonumber(document.global["http-redirect-code"]))
+        return redirect("https://" .. var.host .. var.ingress_request_uri, tonumber(document.global["http-redirect-code"]))
     end
     if shut_out(document, server, settings, request) then
         return
@@ -478,15 +504,12 @@ function router.route()
         ngx.status = ngx.HTTP_NO_CONTENT
         return ngx.exit(ngx.HTTP_NO_CONTENT) -- answer.headers() adds the rest
     end
-    if captures and captures[1] ~= nil then -- in what is made of them, %2F must not become a slash
-        local path = paths.of_request()
-        captures = path ~= var.uri and ngx.re.match(path, location.expression, "ijo") or captures
-    end
-    local target, status = redirect_of(location, captures)
+    captures = request_path.parts_of(path, captures, location.expression, PATH_OPTIONS)
+    local target, status = redirect_of(location, path, captures)
     if target then
         return redirect(target, status)
     end
-    return serve(document, location, captures, request)
+    return serve(document, location, path, captures, request)
 end
 
 return router

@@ -246,7 +246,7 @@ check_output "or not" '^a' get main / -H 'X-Canary: never' -b canary=always
 check_output "half and half" '^ *[1-9][0-9]* b ' bash -c "for i in \$(seq 40); do curl -s --resolve half.test:8080:127.0.0.1 http://half.test:8080/; done | cut -d' ' -f1,2 | sort | uniq -c | sed 's/GET//' "
 check_equal "a canary of nothing" 404 "$(status lonely /)"
 check_output "which is told" 'canary of nothing' told lonely
-check_output "doubled slashes lead nowhere else" '^b GET //api/x ' get slash //api/x
+check_output "doubled slashes lead nowhere else" '^b GET /api/x ' get slash //api/x
 check_output "nor do dots" '^b ' get slash /x/../api/x
 check_equal "unusual spellings are understood" 200 "$(head -c 9000000 /dev/zero | get spell / --data-binary @- -o /dev/null -w '%{http_code}')"
 check_output "what is none has no effect" '^a' get strange /

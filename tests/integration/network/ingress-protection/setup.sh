@@ -71,7 +71,7 @@ start_controller() {
     node tests/integration/network/ingress-protection/servers.js "$work" "$root/tmp/test.socket" &
     {
         cat tests/e2e/gateway/definitions.yaml
-        for name in TLSRoute:tlsroutes BackendTLSPolicy:backendtlspolicies; do
+        for name in GRPCRoute:grpcroutes TLSRoute:tlsroutes BackendTLSPolicy:backendtlspolicies; do
             awk 'BEGIN {RS = "---"} /kind: HTTPRoute/ {print "---" $0}' tests/e2e/gateway/definitions.yaml |
                 sed "s/httproutes/${name#*:}/; /singular/s/httproute/${name#*:}-one/; s/HTTPRoute/${name%:*}/g"
         done

@@ -6,7 +6,7 @@ if [ -z "${WORK:-}" ]; then
     # Removed out here, where none of the mounts below are.
     WORK=$(mktemp -d)
     export WORK
-    unshare --net --mount --pid --fork --kill-child --mount-proc bash "$0"
+    unshare --net --mount --pid --fork --kill-child --mount-proc bash "$0" "$@"
     status=$?
     rm -rf --one-file-system "$WORK"
     exit $status
