@@ -184,8 +184,8 @@ static bool add_tls_entry(struct ingress *i, const cJSON *entry, struct error **
     return true;
 }
 
-/* "http://NAME.NAMESPACE[.svc[...]][:PORT]/..." is a Service's: its endpoints are asked, without
- * DNS. */
+/* "http://NAME.NAMESPACE.svc[.cluster.local][:PORT]/..." is a Service's: its endpoints are asked,
+ * without DNS. Any other name may be somebody's domain, which a namespace must not take over. */
 static char *service_of_url(const char *url)
 {
     const char *host = strstr(url, "://") + 3;
@@ -200,7 +200,7 @@ static char *service_of_url(const char *url)
     char *rest = strchr(ns, '.');
     if (rest)
         *rest++ = 0;
-    if ((rest && strcmp(rest, "svc") && strncmp(rest, "svc.", 4)) ||
+    if (!rest || !one_of(rest, "svc,svc.cluster.local,svc.cluster.local.") ||
         !ingress_name_valid(authority) || !ingress_name_valid(ns))
         return NULL;
     return mem_printf("%s/%s/%d", ns, authority,
