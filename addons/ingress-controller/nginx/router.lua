@@ -372,7 +372,8 @@ local function enter(location, request, next)
         return ngx.exec(next)
     end
     if settings.users then
-        var.ingress_realm = settings["auth-realm"] or "Authentication Required"
+        local realm = settings["auth-realm"]
+        var.ingress_realm = realm ~= "off" and realm or "Authentication Required" -- with "off", nginx would ask for no password
         var.ingress_users = settings.users
         var.ingress_authorization = "" -- the application learns no password
     end
