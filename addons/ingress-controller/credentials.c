@@ -64,8 +64,15 @@ static bool add_user(const cJSON *entry, struct buf *out, struct error **err)
 
 bool credentials_users(const cJSON *secret, bool map, struct buf *out, struct error **err)
 {
-    if (!map)
-        return decode(secret, "auth", out, err);
+    if (!map) {
+        if (!decode(secret, "auth", out, err))
+            return false;
+        /* The file is named after the text, which must therefore be all of its content. */
+        bool is_text = strlen(buf_str(out)) == out->len;
+        if (!is_text)
+            error_setf(err, "its auth has a zero byte");
+        return is_text;
+    }
     const cJSON *entry;
     cJSON_ArrayForEach (entry, json_get(secret, "data"))
         if (!add_user(entry, out, err))
