@@ -246,7 +246,10 @@ static enum gateway_services write_one(struct kube_client *client, const char *n
         "v1", "services", ns, existing ? json_str(service, "metadata.name") : NULL, NULL);
     cJSON_Delete(existing ? kube_merge_patch(client, path, service, &err)
                           : kube_create(client, path, service, &err));
-    return outcome_of_write(existing ? "change" : "create", wanted->string, err);
+    enum gateway_services outcome =
+        outcome_of_write(existing ? "change" : "create", wanted->string, err);
+    /* The Gateway's own labels, annotations or address are wrong. The others must go on. */
+    return kube_error_is(err, "Invalid") ? GATEWAY_SERVICES_COMPLETE : outcome;
 }
 
 enum gateway_services gateway_services_write(struct kube_client *client, const char *ns,
