@@ -266,6 +266,19 @@ static cJSON *find_served(const struct merge *m, const struct ingress_location *
     }
 }
 
+/* The annotation by which the holder's backends get its credentials or its clients', if the canary
+ * is in another namespace. */
+static const char *find_withheld(const struct ingress *holder, const struct ingress *canary)
+{
+    static const char *const names[] = {"proxy-ssl-secret", "auth-response-headers"};
+    if (json_equal_at(holder->object, canary->object, "metadata.namespace"))
+        return NULL;
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        if (json_get(holder->settings.document, names[i]))
+            return names[i];
+    return NULL;
+}
+
 /* Without an Ingress beside it a canary has nothing to take a share of. Requests pass only that
  * one's access rules, so a canary that wants others gets none. */
 static void add_canary(const struct merge *m, struct ingress *const *ingresses,
@@ -280,7 +293,10 @@ static void add_canary(const struct merge *m, struct ingress *const *ingresses,
     const char *lacking = ingress_settings_lacking(&holder->settings, l->of->object);
     if (lacking)
         report_rule(m, l, "without this canary's", lacking, holder);
-    if (lacking || l->of->settings.closed)
+    const char *withheld = find_withheld(holder, l->of);
+    if (withheld)
+        report_rule(m, l, "with another namespace's", withheld, holder);
+    if (lacking || withheld || l->of->settings.closed)
         return;
     cJSON *canary = cJSON_CreateObject();
     json_map_set_str(canary, "backend", l->backend);
