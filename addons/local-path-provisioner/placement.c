@@ -78,19 +78,30 @@ static const char *value_of_field(const char *field, const cJSON *claim, const c
                                                 : NULL;
 }
 
+bool placement_is_unrestricted(const cJSON *class)
+{
+    const char *allowed =
+        json_str_or(class, "parameters.allowUnsafePathPattern",
+                    json_str_or(class, "metadata.annotations.allowUnsafePathPattern", ""));
+    return one_of(allowed, "1,t,T,true,TRUE,True");
+}
+
 struct pattern_values {
-    const cJSON *claim;
+    const struct placement_request *request;
     const char *volume_name;
 };
 
+/* A claim must not add or remove a level of the pattern's directories. */
 static bool expand_field(char *const *words, const void *context, struct buf *out)
 {
     const struct pattern_values *values = context;
     const char *value =
-        words[1] ? NULL : value_of_field(words[0], values->claim, values->volume_name);
-    if (value)
-        buf_adds(out, value);
-    return value != NULL;
+        words[1] ? NULL : value_of_field(words[0], values->request->claim, values->volume_name);
+    if (!value ||
+        ((!*value || strchr(value, '/')) && !placement_is_unrestricted(values->request->class)))
+        return false;
+    buf_adds(out, value);
+    return true;
 }
 
 static bool is_safe_directory(const char *path)
@@ -115,10 +126,11 @@ static char *choose_directory(const char *root, const struct placement_request *
     buf_addc(&path, '/');
     const char *pattern = json_str_or(request->class, "parameters.pathPattern", DEFAULT_PATTERN);
     size_t root_length = path.len;
-    const struct pattern_values values = {request->claim, volume_name};
+    const struct pattern_values values = {request, volume_name};
     const char *refused = go_template_expand(pattern, expand_field, &values, &path);
     if (refused) {
-        refuse(err, "pathPattern names something that the claim lacks", refused);
+        refuse(err, "pathPattern names something that the claim lacks, or that is empty or has a /",
+               refused);
         return NULL;
     }
     trim_slashes(&path);

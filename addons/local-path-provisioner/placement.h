@@ -13,3 +13,6 @@ struct placement_request {
 cJSON *placement_describe_volume(const struct placement_request *request, struct error **err);
 /* The directory of such a volume. NULL if it has none, or one that must not be removed. */
 const char *placement_directory_of(const cJSON *volume);
+/* Does the StorageClass let claims choose any directory below the configured path, also one that
+ * another volume uses? */
+bool placement_is_unrestricted(const cJSON *class);

@@ -46,6 +46,55 @@ static cJSON *get_class(const struct provisioner *p, const cJSON *claim, struct 
     return get_named(p, "storage.k8s.io/v1", "storageclasses", volume_class(claim, NULL), err);
 }
 
+static bool contains_directory(const char *outer, const char *inner)
+{
+    const char *rest = outer && inner ? text_after(inner, outer) : NULL;
+    return rest && (!*rest || *rest == '/');
+}
+
+/* Only claims of one namespace may share a directory. One inside another volume could be reached
+ * through a symbolic link there, which may lead anywhere on the node. */
+static bool overlaps(const cJSON *volume, const cJSON *other)
+{
+    const char *directory = placement_directory_of(volume), *theirs = placement_directory_of(other);
+    bool is_outer = contains_directory(directory, theirs),
+         is_inner = contains_directory(theirs, directory);
+    if (is_outer && is_inner && json_equal_at(volume, other, "spec.claimRef.namespace"))
+        return false;
+    return (is_outer || is_inner) && names_us(other, VOLUME_PROVISIONED_BY) &&
+           json_equal_at(volume, other, "spec.nodeAffinity");
+}
+
+static bool check_directory_is_free(const struct provisioner *p, const cJSON *class,
+                                    const cJSON *volume, struct error **err)
+{
+    if (!json_path(class, "parameters.pathPattern") || placement_is_unrestricted(class))
+        return true;
+    cleanup_json cJSON *list = kube_get(p->client, "/api/v1/persistentvolumes", err);
+    const cJSON *other;
+    cJSON_ArrayForEach (other, json_get(list, "items")) {
+        if (overlaps(volume, other)) {
+            error_setf(err, "the directory %.200s overlaps that of another volume",
+                       placement_directory_of(volume));
+            return false;
+        }
+    }
+    return list != NULL;
+}
+
+/* Another worker may have taken the directory while the helper pod ran. */
+static cJSON *create_if_free(const struct provisioner *p, const cJSON *class, const cJSON *volume,
+                             struct error **err)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    pthread_mutex_lock(&lock);
+    cJSON *created = check_directory_is_free(p, class, volume, err)
+                         ? kube_create(p->client, "/api/v1/persistentvolumes", volume, err)
+                         : NULL;
+    pthread_mutex_unlock(&lock);
+    return created;
+}
+
 static bool create_volume(const struct provisioner *p, const struct placement_request *request,
                           const cJSON *config_map, struct error **err)
 {
@@ -58,10 +107,10 @@ static bool create_volume(const struct provisioner *p, const struct placement_re
         return true;
     const struct helper_job job = {HELPER_CREATE, config_map, volume,
                                    json_str(request->node, "metadata.name")};
-    cleanup_json cJSON *created =
-        helper_pod_run(p->client, &job, err)
-            ? kube_create(p->client, "/api/v1/persistentvolumes", volume, err)
-            : NULL;
+    if (!check_directory_is_free(p, request->class, volume, err) ||
+        !helper_pod_run(p->client, &job, err))
+        return false;
+    cleanup_json cJSON *created = create_if_free(p, request->class, volume, err);
     if (!created)
         return false;
     log_info("Created a volume", "volume", name, "directory", placement_directory_of(volume));
@@ -77,6 +126,9 @@ static bool provision(const struct provisioner *p, const cJSON *claim, struct er
     cleanup_json cJSON *class = get_class(p, claim, err);
     if (!class)
         return false;
+    /* The claim's annotation may be its user's. */
+    if (!same_text(json_str_or(class, "provisioner", ""), PROVISIONER_NAME))
+        return true;
     if (!selected && same_text(json_str_or(class, "volumeBindingMode", ""), "WaitForFirstConsumer"))
         return true;
     cleanup_json cJSON *node = selected ? get_named(p, "v1", "nodes", selected, err) : NULL;
@@ -153,12 +205,6 @@ static bool is_unclaimed_now(const struct provisioner *p, const cJSON *volume, s
         return true;
     error_setf(err, "its claim %s exists", json_str_or(claim, "metadata.name", ""));
     return false;
-}
-
-static bool contains_directory(const char *outer, const char *inner)
-{
-    const char *rest = outer && inner ? text_after(inner, outer) : NULL;
-    return rest && (!*rest || *rest == '/');
 }
 
 /* A pathPattern can give a new claim the directory of an earlier one. */

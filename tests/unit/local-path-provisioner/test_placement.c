@@ -7,6 +7,7 @@
 #define PATHS(node, list) "{\"nodePathMap\": [{\"node\": \"" node "\", \"paths\": [" list "]}]}"
 #define DEFAULT           PATHS("DEFAULT_PATH_FOR_NON_LISTED_NODES", "\"/data/\"")
 #define PATTERN(text)     "parameters: {pathPattern: '" text "'}"
+#define UNSAFE(text)      "parameters: {allowUnsafePathPattern: 'true', pathPattern: '" text "'}"
 
 static const struct {
     const char *config, *class, *claim_spec;
@@ -20,7 +21,10 @@ static const struct {
     {"{\"sharedFileSystemPath\": \"/all\"}", "", "", true, "\"/all/pvc-7_"},
     {"{\"storageClassConfigs\": {\"fast\": " PATHS("one", "\"/ssd\"") "}}", "", "", true, "/ssd/"},
     {DEFAULT, PATTERN("{{.PVC.Namespace}}/{{ .PVC.Name }}/"), "", true, "\"/data/shop/notes\""},
-    {DEFAULT, PATTERN("{{ .PVC.Annotations.escape }}"), "", false, "must be a directory below"},
+    {DEFAULT, UNSAFE("{{ .PVC.Annotations.escape }}"), "", false, "must be a directory below"},
+    {DEFAULT, UNSAFE("{{ .PVC.Annotations.deep }}"), "", true, "\"/data/other/notes\""},
+    {DEFAULT, PATTERN("{{ .PVC.Annotations.deep }}"), "", false, "has a /"},
+    {DEFAULT, PATTERN("all/{{ .PVC.Annotations.empty }}"), "", false, "is empty"},
     {DEFAULT, PATTERN("/"), "", false, "must be a directory below"},
     {DEFAULT, PATTERN("."), "", false, "must be a directory below"},
     {DEFAULT, PATTERN("{{ .PVC.Labels.none }}"), "", false, "the claim lacks"},
@@ -46,9 +50,10 @@ static cJSON *parse(const char *start, const char *middle, const char *end)
 START_TEST(a_claim_is_placed_or_refused)
 {
     cleanup_json cJSON *class = parse("{metadata: {name: fast}, ", cases[_i].class, "}");
-    cleanup_json cJSON *claim = parse(
-        "{metadata: {name: notes, namespace: shop, uid: '7', annotations: {escape: ../etc}}, spec: {",
-        cases[_i].claim_spec, "}}");
+    cleanup_json cJSON *claim =
+        parse("{metadata: {name: notes, namespace: shop, uid: '7', "
+              "annotations: {escape: ../etc, deep: other/notes, empty: ''}}, spec: {",
+              cases[_i].claim_spec, "}}");
     cleanup_json cJSON *node =
         parse("metadata: {name: one, labels: {kubernetes.io/hostname: host-one}}", "", "");
     cleanup_error struct error *err = NULL;

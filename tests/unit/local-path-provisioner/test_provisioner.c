@@ -180,11 +180,69 @@ START_TEST(a_directory_stays_if_the_policy_has_changed_behind_the_cache)
 }
 END_TEST
 
+static void add_class(const char *provisioner_name, const char *parameters)
+{
+    cleanup_free char *text = with_double_quotes(
+        mem_printf("{'metadata':{'name':'s'},'provisioner':'%s','parameters':{%s}}",
+                   provisioner_name, parameters));
+    fake_add(api, "storage.k8s.io/v1/storageclasses", text);
+    fake_change(api, "v1/configmaps", "s", "c",
+                "{\"data\":{\"config.json\":\"{\\\"sharedFileSystemPath\\\":\\\"/data\\\"}\"}}");
+}
+
+#define OF_NAMESPACE(ns) "{'spec':{'claimRef':{'namespace':'" ns "'}}}"
+
+/* The volume v is in /data/a, and its claim in the namespace x, as the new claim is. */
+static const struct {
+    const char *provisioner, *parameters, *change; /* a patch to v */
+    bool is_provisioned;
+} placements[] = {
+    {"other", "", "{}", false},
+    {PROVISIONER_NAME, "'pathPattern':'a'", "{}", true},
+    {PROVISIONER_NAME, "'pathPattern':'a'", OF_NAMESPACE("y"), false},
+    {PROVISIONER_NAME, "'pathPattern':'ab'", OF_NAMESPACE("y"), true},
+    {PROVISIONER_NAME, "'pathPattern':'a','allowUnsafePathPattern':'true'", OF_NAMESPACE("y"), true},
+    {PROVISIONER_NAME, "'pathPattern':'a/link'", "{}", false},
+    {PROVISIONER_NAME, "'pathPattern':'a'", AT("/data/a/b"), false},
+};
+
+static char *request_volume(void)
+{
+    cleanup_free char *uid = fake_field(api, "v1/persistentvolumeclaims", "x", "a", "metadata.uid");
+    change_claim("{'metadata':{'annotations':{'" CLAIM_PROVISIONER "':'%s'}},"
+                 "'spec':{'storageClassName':'s'}}",
+                 PROVISIONER_NAME);
+    return mem_printf("helper-pod-create-pvc-%s", uid);
+}
+
+START_TEST(a_claim_gets_no_directory_of_another_class_or_namespace)
+{
+    add_class(placements[_i].provisioner, placements[_i].parameters);
+    change_volume("v", placements[_i].change);
+    cleanup_free char *helper = request_volume();
+    if (placements[_i].is_provisioned)
+        fake_eventually(shows("v1/pods", "s", helper, "metadata.name", helper));
+    else
+        fake_consistently(!shows("v1/pods", "s", helper, "metadata.name", helper));
+}
+END_TEST
+
+START_TEST(a_directory_that_is_taken_while_the_helper_runs_gets_no_second_volume)
+{
+    add_class(PROVISIONER_NAME, "'pathPattern':'a'");
+    cleanup_free char *helper = request_volume();
+    const char *volume = strstr(helper, "pvc-");
+    fake_eventually(shows("v1/pods", "s", helper, "metadata.name", helper));
+    change_volume("v", OF_NAMESPACE("y"));
+    fake_change(api, "v1/pods", "s", helper, "{\"status\":{\"phase\":\"Succeeded\"}}");
+    fake_eventually(!shows("v1/pods", "s", helper, "metadata.name", helper));
+    fake_consistently(!shows(VOLUMES, "", volume, "metadata.name", volume));
+}
+END_TEST
+
 START_TEST(a_volume_is_created_for_our_claims_after_its_directory_and_grows)
 {
-    fake_add(api, "storage.k8s.io/v1/storageclasses", "{\"metadata\":{\"name\":\"s\"}}");
-    fake_change(api, "v1/configmaps", "s", "c",
-                "{\"data\":{\"config.json\":\"{\\\"sharedFileSystemPath\\\":\\\"/all\\\"}\"}}");
+    add_class(PROVISIONER_NAME, "");
     cleanup_free char *uid = fake_field(api, "v1/persistentvolumeclaims", "x", "a", "metadata.uid");
     cleanup_free char *volume = mem_printf("pvc-%s", uid),
                       *helper = mem_printf("helper-pod-create-pvc-%s", uid);
@@ -235,6 +293,9 @@ int main(void)
                         a_directory_is_removed_only_if_it_is_given_up_and_no_other_volume_uses_it,
                         0, ARRAY_LEN(releases));
     tcase_add_test(t, a_directory_stays_if_the_policy_has_changed_behind_the_cache);
+    tcase_add_loop_test(t, a_claim_gets_no_directory_of_another_class_or_namespace, 0,
+                        ARRAY_LEN(placements));
+    tcase_add_test(t, a_directory_that_is_taken_while_the_helper_runs_gets_no_second_volume);
     tcase_add_test(t, a_volume_is_created_for_our_claims_after_its_directory_and_grows);
     tcase_add_test(t, a_volume_stays_if_its_helper_fails);
     tcase_add_test(t, a_retained_volume_loses_the_finalizer);
