@@ -367,13 +367,13 @@ const cJSON *model_service_port(const cJSON *service, const char *wanted)
     return udp ? NULL : other_protocol;
 }
 
-/* A Service that is another name: nginx looks it up. */
+/* A Service that is another name: nginx looks it up. It would take "unix:80" for a socket. */
 static cJSON *external_endpoint(const cJSON *service, const char *port)
 {
     const char *name = json_str_or(service, "spec.externalName", "");
     const cJSON *of_service = model_service_port(service, port);
     int64_t number = of_service ? json_int(of_service, "port", 0) : atoi(port);
-    if (!ingress_name_valid(name) || !strcmp(name, "localhost") || !strncmp(name, "127.", 4) ||
+    if (!ingress_name_valid(name) || one_of(name, "localhost,unix") || !strncmp(name, "127.", 4) ||
         number < 1 || number > 65535)
         return cJSON_CreateArray();
     cleanup_free char *address = mem_printf("%s:%d", name, (int)number);
