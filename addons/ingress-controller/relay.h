@@ -13,7 +13,7 @@ struct relay;
 struct relay *relay_start(const char *run_dir, struct error **err);
 /* Applies a document to new connections; existing ones go on. False: a port could not be opened.
  *   "ports": {"20000": "http", "20001": "https"}, served by nginx
- *   "passthrough": {HOST: [["10.244.0.7", 8443], ...]}
+ *   "passthrough": {HOST: [["10.244.0.7", 8443], ...]}; false exempts a host from a wildcard
  *   "ranges": {HOST: {"allow": [RANGES, ...], "deny": RANGES}}, for those hosts; see VALUE_RANGES
  *   "blocked": RANGES, and "closed", for all that nginx does not serve
  *   "trusted": RANGES, whose PROXY protocol headers are believed

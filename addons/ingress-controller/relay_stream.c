@@ -240,7 +240,9 @@ static const cJSON *find_passthrough(const struct relay *r, const char *host)
     cleanup_free char *wildcard = mem_printf("*%s", dot ? dot : "");
     const cJSON *hosts = json_get(r->document, "passthrough");
     const cJSON *found = *host ? json_get(hosts, host) : NULL;
-    return found || !dot ? found : json_get(hosts, wildcard);
+    if (!found && dot)
+        found = json_get(hosts, wildcard);
+    return cJSON_IsArray(found) ? found : NULL;
 }
 
 static struct address peer_of(const struct stream *s)
