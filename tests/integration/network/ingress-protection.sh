@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/integration/network/ingress-protection/setup.sh
 export SEED=${1:-1} COUNT=${2:-4000}
 start_controller || { finish; exit; }
-for part in ${PARTS:-gateway backends mistakes config-map advisories paths}; do
+for part in ${PARTS:-gateway backends mistakes config-map advisories paths tenants}; do
     echo "# $part"
     # shellcheck disable=SC1090
     . "tests/integration/network/ingress-protection/$part.sh"

@@ -3,6 +3,8 @@ const fs = require('fs');
 const read = (name) => fs.readFileSync(`${process.argv[2]}/${name}`);
 const plain = (name) => (request, response) => {
   response.setHeader('X-Powered-By', 'node');
+  if (request.url === '/to-closed') response.setHeader('X-Accel-Redirect', '/closed');
+  if (request.url === '/closed') fs.appendFileSync(`${process.argv[2]}/closed-requests`, `${name}\n`);
   request.resume().on('end', () => response.end(`${name} ${request.url} ${JSON.stringify(request.headers)}\n`));
 };
 const secure = (request, response) => {
