@@ -100,6 +100,9 @@ function request_path.confine(path, rule, find_rule)
         return true
     end
     local function is_allowed(reading)
+        if sub(reading, -1) == "\n" then -- the "$" of a regular expression would overlook it
+            return false
+        end
         local other = reading == path.text and rule or find_rule(reading)
         return other and (not other.guard or other.guard == rule.guard)
     end

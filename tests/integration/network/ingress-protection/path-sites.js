@@ -92,7 +92,7 @@ const routes = {
     open: { ...matching('PathPrefix', '/'), filters: [mirroring] }, closed: { ...matching('PathPrefix', '/admin'), ...unsupported },
     example: '/x', forbidden: ADMIN,
   },
-  regex: { open: matching('RegularExpression', '/pub/[^/]*x'), example: '/pub/x', forbidden: /^(?!\/pub\/[^/]*x\n?$)/ },
+  regex: { open: matching('RegularExpression', '/pub/[^/]*x'), example: '/pub/x', forbidden: /^(?!\/pub\/[^/]*x$)/ },
   subtree: { open: { ...matching('PathPrefix', '/pub'), filters: [rewriting('/static')] }, example: '/pub/x', forbidden: NOT_STATIC },
   rewrite: {
     open: { ...matching('PathPrefix', '/app'), filters: [rewriting('/')] }, closed: matching('PathPrefix', '/app/admin'),

@@ -89,7 +89,8 @@ function serveAuth({ headers, url }, response) {
 // --- clients ---
 
 const agent = new http.Agent({ keepAlive: true });
-const connect = () => http2.connect('https://127.0.0.1:8443', { rejectUnauthorized: false });
+// A connection's error also fails its open requests.
+const connect = () => http2.connect('https://127.0.0.1:8443', { rejectUnauthorized: false }).on('error', () => {});
 
 // Resolves to the status.
 const send = (session, { id, version, host, target }) => new Promise((resolve, reject) => {

@@ -52,6 +52,7 @@ spelled /a\b /a%5Cb
 spelled /x/..;/admin 400
 spelled /admin;x 400
 spelled /admin%5Cx 400
+spelled /x%0A 400
 spelled /my%20files/x 403
 only /api/v1/a%2Fb
 only /api//v1/x /api/v1/x
