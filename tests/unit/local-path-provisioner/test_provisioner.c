@@ -201,7 +201,8 @@ static const struct {
     {PROVISIONER_NAME, "'pathPattern':'a'", "{}", true},
     {PROVISIONER_NAME, "'pathPattern':'a'", OF_NAMESPACE("y"), false},
     {PROVISIONER_NAME, "'pathPattern':'ab'", OF_NAMESPACE("y"), true},
-    {PROVISIONER_NAME, "'pathPattern':'a','allowUnsafePathPattern':'true'", OF_NAMESPACE("y"), true},
+    {PROVISIONER_NAME, "'pathPattern':'a','allowUnsafePathPattern':'true'", OF_NAMESPACE("y"),
+     true},
     {PROVISIONER_NAME, "'pathPattern':'a/link'", "{}", false},
     {PROVISIONER_NAME, "'pathPattern':'a'", AT("/data/a/b"), false},
 };

@@ -1,5 +1,6 @@
 // The hosts to which paths.js sends its requests. Each has open and closed rules, an example of an open path, and `forbidden`: the paths
 // that its backend must never get from an anonymous client. Run by itself, this file prints their manifests.
+/* global module */
 const PORTS = { http: 9011, h2c: 9012, auth: 9013 };
 const PREFIX = 'nginx.ingress.kubernetes.io/';
 const ADMIN = /^\/admin(\/|$)/;
