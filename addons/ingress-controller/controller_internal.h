@@ -82,6 +82,8 @@ void round_write_gateways(struct round *r);
  * backends to nginx's gateway document, as "secured". */
 bool round_configure_relay(struct round *r, const cJSON *routes, cJSON *gateway,
                            struct error **err);
+/* Adds "passthrough" and "ranges" to the relay's document. */
+void round_add_passthrough(const struct round *r, const cJSON *routes, cJSON *document);
 /* Closes an Ingress whose proxy-ssl annotations the relay cannot apply to one of its backends. */
 void controller_check_backend_tls(struct controller *c, struct ingress *i);
 /* Adds the sockets for TLS backends to the relay's document, and their names to `secured`. */
