@@ -22,7 +22,7 @@ settle
 directives() { grep -hv '^listen' "$run"/*.conf; } # ssl-passthrough takes a port from nginx
 before=$(directives)
 
-text='x\";\r\nX-Injected: 1\r\n} # INJECTED'
+text='x\";\r\nX-Injected: } # INJECTED'
 one_line='x\"; } # INJECTED'
 # shellcheck disable=SC2016 # nginx's variables
 with_variables='$uri $arg_a $1'
