@@ -267,10 +267,11 @@ static cJSON *fetch(struct credentials *c, enum credentials_purpose purpose, con
 {
     const char *name = strchr(key, '/') + 1,
                *resource = is_in_config_map(purpose) ? "configmaps" : "secrets";
-    cleanup_free char *ns = mem_strndup(key, (size_t)(name - 1 - key)),
-                      *path = kube_path_new("v1", resource, ns, NULL, NULL),
-                      *query = mem_printf("%s?fieldSelector=metadata.name%%3D%s", path, name);
-    cleanup_json cJSON *list = kube_get(c->client, query, err);
+    cleanup_free char *ns = mem_strndup(key, (size_t)(name - 1 - key));
+    cleanup_buf struct buf query = {0};
+    kube_path(&query, "v1", resource, ns, NULL, NULL);
+    kube_query_field(&query, "metadata.name", name);
+    cleanup_json cJSON *list = kube_get(c->client, query.data, err);
     if (!list)
         return NULL;
     cJSON *object = cJSON_DetachItemFromArray(json_get(list, "items"), 0);

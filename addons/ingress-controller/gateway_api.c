@@ -125,9 +125,12 @@ static bool may_list(struct gateway_api *g, int which, const char *version)
         return true;
     if (time_monotonic_ms() < g->denied_until_ms[which])
         return false;
-    cleanup_free char *path = mem_printf("/apis/" GATEWAY_GROUP "/%s/%s?limit=1", version, resource);
+    cleanup_free char *api_version = mem_printf(GATEWAY_GROUP "/%s", version);
+    cleanup_buf struct buf path = {0};
+    kube_path(&path, api_version, resource, NULL, NULL, NULL);
+    kube_query(&path, "limit", "1");
     cleanup_error struct error *err = NULL;
-    cJSON_Delete(kube_get(g->client, path, &err));
+    cJSON_Delete(kube_get(g->client, path.data, &err));
     if (!kube_error_is(err, "Forbidden"))
         return true;
     if (!g->denied_until_ms[which])

@@ -14,7 +14,7 @@ check "arrays are sorted and searched with common/base/sort.h" \
     not_in_product '\b(qsort|qsort_r|bsearch)\([^)]' --exclude=sort.h --exclude-dir=tools
 check "API paths and selectors are built with common/client/kube_path.h, not with printf" \
     not_in_product '"[^"]*(/apis?/|/namespaces/|Selector=|%%3D)([^"]|" [A-Z_]+ ")*%(\.\*)?s' \
-    --exclude-dir={addons,apiserver,hollow-nodes,skiff}
+    --exclude-dir={apiserver,hollow-nodes,skiff}
 check "controllers delete and remove finalizers only with a precondition" tests/lint/structure.py removals
 check "every unit test asserts something" tests/lint/assertions.py unit
 check "no shell check passes because its command fails" tests/lint/assertions.py shell
