@@ -18,6 +18,7 @@
 #include "apiserver/aggregator/aggregator.h"
 #include "apiserver/auth/auth.h"
 #include "apiserver/auth/options.h"
+#include "apiserver/auth/token.h"
 #include "apiserver/backend/test_network.h"
 #include "apiserver/crd/controller.h"
 #include "apiserver/encryption/encryption.h"
@@ -356,7 +357,7 @@ static bool start_controllers(const struct api_config *config, struct storage *s
 {
     webhooks_start(storage);
     policies_start(storage);
-    return bootstrap_start(config, storage, err) &&
+    return bootstrap_start(config, storage, err) && token_filler_start(config, storage, err) &&
            service_repair_start(storage, err) && crd_start(storage, err);
 }
 

@@ -23,7 +23,8 @@ enum {
     VERIFIED_MAX = 256,
     DEFAULT_SECONDS = 3600,
     MIN_SECONDS = 600,
-    LEEWAY_SECONDS = 10
+    LEEWAY_SECONDS = 10,
+    DELETION_LEEWAY_SECONDS = 60
 };
 
 /* Constant after token_start. */
@@ -111,10 +112,22 @@ bool token_must_ask_store(void)
     return cache_is_loading(tokens.pods) || cache_is_loading(tokens.secrets);
 }
 
+bool token_object_deleted_before(const struct stored *object, int64_t micros)
+{
+    if (!strstr(object->json, "\"deletionTimestamp\"")) /* saves parsing most objects */
+        return false;
+    cleanup_json cJSON *parsed = json_parse(object->json, object->len, NULL);
+    const char *text = json_str(parsed, "metadata.deletionTimestamp");
+    int64_t deleted;
+    return !parsed || (text && (!time_parse(text, &deleted) || deleted < micros));
+}
+
+/* A finalizer or a lost node can keep a deleted object for ever, but not its tokens. */
 static bool exists_with_uid(const char *plural, const char *ns, const char *name, const char *uid)
 {
     cleanup_stored struct stored *s = token_cached(plural, ns, name);
-    return s && *uid && !strcmp(s->uid, uid);
+    int64_t limit = time_now_micros() - DELETION_LEEWAY_SECONDS * INT64_C(1000000);
+    return s && *uid && !strcmp(s->uid, uid) && !token_object_deleted_before(s, limit);
 }
 
 static cJSON *claims_of(const char *token, struct error **err)

@@ -6,6 +6,10 @@
 
 /* Loads the keys of config; without any, no token is good and none is given. */
 bool token_start(const struct api_config *config, struct storage *storage, struct error **err);
+/* Starts the thread that adds tokens to Secrets of type kubernetes.io/service-account-token. Call
+ * it after token_start(). */
+bool token_filler_start(const struct api_config *config, struct storage *storage,
+                        struct error **err);
 /* Whose token is it? audiences: array of strings of which one must be named by the token, or NULL
  * for the API's own. *found (may be NULL): those that are, a new array. It waits for the store
  * only if the cache lacks what the token names. */

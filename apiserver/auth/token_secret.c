@@ -4,77 +4,31 @@
 #include <string.h>
 #include "apiserver/auth/jwt.h"
 #include "apiserver/auth/token_internal.h"
-#include "apiserver/kinds/handlers.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/json/json_find.h"
 
-#define TYPE          "kubernetes.io/service-account-token"
-#define ACCOUNT_NAME  "kubernetes.io/service-account.name"
-#define ACCOUNT_UID   "kubernetes.io/service-account.uid"
 #define CLAIM(name)   "kubernetes.io/serviceaccount/" name
 #define LEGACY_ISSUER "kubernetes/serviceaccount"
-#define ROOT_CA_MAP   "kube-root-ca.crt"
 #define INVALID_SINCE "kubernetes.io/legacy-token-invalid-since"
+/* Kubernetes' tokens lack this claim, so whoever may create Secrets can bring a revoked one back.
+ */
+#define SECRET_UID_CLAIM CLAIM("secret.uid")
 
-/* --- filling --- */
-
-static void set_data(cJSON *secret, const char *key, const char *text)
-{
-    cleanup_buf struct buf encoded = {0};
-    buf_add_base64(&encoded, text, strlen(text));
-    json_map_set_str(json_ensure_object(secret, "data"), key, buf_str(&encoded));
-}
-
-/* The authority as the namespace's pods know it; in a namespace that is new, as we do. */
-static void set_authority(cJSON *secret, const char *ns, const struct api_config *config)
-{
-    cleanup_stored struct stored *s = token_cached("configmaps", ns, ROOT_CA_MAP);
-    cleanup_json cJSON *map = s ? json_parse(s->json, s->len, NULL) : NULL;
-    const char *published = json_map_str(json_get(map, "data"), "ca.crt");
-    cleanup_buf struct buf own = {0};
-    if (published)
-        set_data(secret, "ca.crt", published);
-    else if (config->client_ca_file && buf_read_file(&own, config->client_ca_file, NULL))
-        set_data(secret, "ca.crt", buf_str(&own));
-}
-
-static char *sign(const char *ns, const char *secret, const char *account, const char *uid)
+char *token_sign_for_secret(const struct stored *secret, const struct stored *account,
+                            struct error **err)
 {
     cleanup_json cJSON *claims = cJSON_CreateObject();
-    cleanup_free char *subject = mem_printf(SA_USER_PREFIX "%s:%s", ns, account);
+    cleanup_free char *subject = mem_printf(SA_USER_PREFIX "%s:%s", account->ns, account->name);
     json_map_set_str(claims, "iss", LEGACY_ISSUER);
-    json_map_set_str(claims, CLAIM("namespace"), ns);
-    json_map_set_str(claims, CLAIM("secret.name"), secret);
-    json_map_set_str(claims, CLAIM("service-account.name"), account);
-    json_map_set_str(claims, CLAIM("service-account.uid"), uid);
+    json_map_set_str(claims, CLAIM("namespace"), account->ns);
+    json_map_set_str(claims, CLAIM("secret.name"), secret->name);
+    json_map_set_str(claims, SECRET_UID_CLAIM, secret->uid);
+    json_map_set_str(claims, CLAIM("service-account.name"), account->name);
+    json_map_set_str(claims, CLAIM("service-account.uid"), account->uid);
     json_map_set_str(claims, "sub", subject);
-    return jwt_sign(token_keys(), claims, NULL);
-}
-
-void token_fill_secret(const struct api_request *req, cJSON *secret)
-{
-    cJSON *annotations = json_path(secret, "metadata.annotations");
-    const char *account = json_map_str(annotations, ACCOUNT_NAME), *ns = req->info.ns;
-    if (strcmp(json_str_or(secret, "type", ""), TYPE) != 0 || !account ||
-        json_bool(secret, "immutable", false) || !jwt_can_sign(token_keys()))
-        return;
-    cleanup_stored struct stored *s =
-        storage_get(req->storage, resource_find("", "v1", "serviceaccounts"), ns, account, NULL);
-    const char *named = json_map_str(annotations, ACCOUNT_UID);
-    if (!s || (named && *named && strcmp(named, s->uid) != 0))
-        return;
-    json_map_set_str(annotations, ACCOUNT_UID, s->uid);
-    const cJSON *data = json_get(secret, "data");
-    set_authority(secret, ns, req->config);
-    if (!*json_str_or(data, "namespace", ""))
-        set_data(secret, "namespace", ns);
-    if (!*json_str_or(data, "token", "")) {
-        cleanup_free char *token =
-            sign(ns, json_str_or(secret, "metadata.name", ""), account, s->uid);
-        if (token)
-            set_data(secret, "token", token);
-    }
+    return jwt_sign(token_keys(), claims, err);
 }
 
 /* --- whose is it? --- */
@@ -91,13 +45,17 @@ static const char *claim_text(const cJSON *claims, const char *name)
 }
 
 /* The Secret, if it has this token; NULL if not. */
-static cJSON *secret_with(const char *ns, const char *name, const char *token)
+static cJSON *secret_with(const char *ns, const cJSON *claims, const char *token)
 {
-    cleanup_stored struct stored *s = token_cached("secrets", ns, name);
-    cJSON *secret = s ? json_parse(s->json, s->len, NULL) : NULL;
+    cleanup_stored struct stored *s =
+        token_cached("secrets", ns, claim_text(claims, CLAIM("secret.name")));
+    const char *uid = json_map_str(claims, SECRET_UID_CLAIM);
+    if (!s || (uid && !same_text(uid, s->uid)) || token_object_deleted_before(s, INT64_MAX))
+        return NULL;
+    cJSON *secret = json_parse(s->json, s->len, NULL);
     const char *encoded = json_map_str(json_get(secret, "data"), "token");
     cleanup_buf struct buf kept = {0};
-    if (encoded && !json_path(secret, "metadata.deletionTimestamp") &&
+    if (encoded && same_text(json_str_or(secret, "type", ""), TOKEN_SECRET_TYPE) &&
         buf_add_base64_decoded(&kept, encoded, strlen(encoded)) && !strcmp(buf_str(&kept), token))
         return secret;
     cJSON_Delete(secret);
@@ -121,8 +79,8 @@ bool token_authenticate_secret(const char *token, const cJSON *claims, struct ap
     cleanup_free char *user = mem_printf(SA_USER_PREFIX "%s:%s", ns, account);
     cleanup_stored struct stored *s = token_cached("serviceaccounts", ns, account);
     bool known = *ns && *account && !strcmp(json_str_or(claims, "sub", ""), user) && s &&
-                 !strcmp(s->uid, uid);
-    cleanup_json cJSON *secret = known ? secret_with(ns, name, token) : NULL;
+                 !strcmp(s->uid, uid) && !token_object_deleted_before(s, INT64_MAX);
+    cleanup_json cJSON *secret = known ? secret_with(ns, claims, token) : NULL;
     if (!secret)
         return token_invalidated(err, "service account token has been invalidated");
     token_note_use(ns, secret);

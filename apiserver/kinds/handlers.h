@@ -8,6 +8,3 @@ typedef void write_handler(struct write *w);
 
 write_handler scale_handle, proxy_handle, answer_review, give_token;
 write_handler pod_bind, pod_evict, pod_log, pod_exec, pod_attach, pod_port_forward;
-/* auth/: Fills a Secret of type kubernetes.io/service-account-token that is written, if its account
- * exists. Worker thread. */
-void token_fill_secret(const struct api_request *req, cJSON *secret);

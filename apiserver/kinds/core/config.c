@@ -189,7 +189,6 @@ static struct resource resource_secrets = {
     .field_selectors = NAMES("type"),
     .set_defaults = default_secret,
     .validate = validate_secret,
-    .complete = token_fill_secret,
 };
 
 /* --- ServiceAccount --- */

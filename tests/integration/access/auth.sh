@@ -207,9 +207,10 @@ token_request() { "${CURL[@]}" -A test "$API/api/v1/namespaces/team/serviceaccou
 check_output "a token request has the account's uid" "\"uid\":\"$uid\"" token_request '{}'
 check_output "... and no other" 'the UID in the token request \(x\) does not match the UID of the service account' token_request '{"metadata":{"uid":"x"}}'
 apply '{"kind":"Secret","apiVersion":"v1","metadata":{"name":"old-token","namespace":"team","annotations":{"kubernetes.io/service-account.name":"old"}},"type":"kubernetes.io/service-account-token"}' >/dev/null
-old=$(k get secret old-token -n team -o jsonpath='{.data.token}' | base64 -d)
+old=$(eventually_output 10 . k get secret old-token -n team -o jsonpath='{.data.token}' | base64 -d)
 check_output "a Secret with a token" '"username":"system:serviceaccount:team:old".* 201$' eventually_output 5 ' 201$' bearer "$old" /apis/authentication.k8s.io/v1/selfsubjectreviews -H 'Content-Type: application/json' -d '{}'
 check_equal "... the namespace and the authority" "team $(head -n 1 "$work/cp/pki/ca.crt")" "$(k get secret old-token -n team -o json | jq -r '(.data.namespace|@base64d)+" "+(.data["ca.crt"]|@base64d|split("\n")[0])')"
+check_output "... which both apiservers agree on" ' 200$' eventually_output 5 ' 200$' curl_with_status -sS --cacert "$work/cp/pki/ca.crt" -H "Authorization: Bearer $old" "$API2/api"
 k delete secret old-token -n team >/dev/null
 check_output "... which is over with it" ' 401$' eventually_output 5 ' 401$' bearer "$old" /api
 odd='{"kind":"Pod","apiVersion":"v1","metadata":{"name":"odd","namespace":"team"},"spec":{"nodeSelector":{"beta.kubernetes.io/os":"linux"},"containers":[{"name":"c","image":"i","env":[{"name":"A","value":"1"},{"name":"A","value":"2"}],"ports":[{"containerPort":80},{"containerPort":80,"name":"b"}],"resources":{"requests":{"memory":"100m"}}}]}}'
