@@ -36,6 +36,7 @@ void node_graph_start(struct storage *storage)
         storage_cache(storage, resource_find("certificates.k8s.io", "v1beta1", "podcertificaterequests"));
     graph.cache = storage_cache(storage, resource_find("", "v1", "pods"));
     json_fields_add(&graph.fields, pod_reference_fields);
+    json_fields_add(&graph.fields, "metadata.annotations");
 }
 
 bool node_graph_is_ready(bool may_wait, struct error **err)
@@ -64,6 +65,9 @@ static bool pod_refers_to(const struct stored *pod, const char *resource, const 
     if (!strstr(text, name) && !text_after(name, pod->name))
         return false;
     cleanup_json cJSON *json = json_parse_fields(text, pod->len, &graph.fields, NULL);
+    /* A node writes its mirror pods itself, so they give it no rights. */
+    if (json_map_str(json_path(json, "metadata.annotations"), "kubernetes.io/config.mirror"))
+        return false;
     struct search search = {.resource = resource, .name = name};
     pod_visit_references(json, match_reference, &search);
     return search.found;

@@ -36,6 +36,8 @@ static const struct source of_volume[] = {
     {"rbd", "secrets", "secretRef.name"},
     {"scaleIO", "secrets", "secretRef.name"},
     {"storageos", "secrets", "secretRef.name"},
+    {"csi", "csidrivers", "driver"},
+    {"glusterfs", "endpoints", "endpoints"},
     {0},
 };
 static const struct source of_projection[] = {

@@ -275,8 +275,8 @@ START_TEST(test_references)
                      "{\"csi\":{\"driver\":\"d\"}},{\"csi\":{\"nodePublishSecretRef\":{\"name\":\"n\"}}},"
                      "{\"iscsi\":{\"secretRef\":{\"name\":\"i\"}}},{\"azureFile\":{\"secretName\":\"z\"}},"
                      "{\"persistentVolumeClaim\":{\"claimName\":\"v\"}},{\"name\":\"e\",\"ephemeral\":{}}]}",
-                     "secrets/s configmaps/c secrets/n secrets/i secrets/z persistentvolumeclaims/v "
-                     "persistentvolumeclaims/p-e ");
+                     "secrets/s configmaps/c csidrivers/d secrets/n secrets/i secrets/z "
+                     "persistentvolumeclaims/v persistentvolumeclaims/p-e ");
     check_references("{\"volumes\":[{\"projected\":{\"sources\":[{\"secret\":{\"name\":\"s\"}},"
                      "{\"configMap\":{\"name\":\"c\"}},{\"clusterTrustBundle\":{\"signerName\":\"x\"}},"
                      "{\"serviceAccountToken\":{}}]}}],\"resourceClaims\":[{\"resourceClaimName\":\"r\"}]}",

@@ -181,6 +181,28 @@ START_TEST(a_node_reads_its_volumes_and_their_secrets)
 }
 END_TEST
 
+START_TEST(a_mirror_pod_gives_its_node_no_rights)
+{
+    static const char *const resources[] = {"secrets", "configmaps", "persistentvolumeclaims",
+                                            "serviceaccounts", "resourceclaims"};
+    store_objects_of("n1");
+    cleanup_stored struct stored *plain =
+        storage_get(storage, resource_find("", "v1", "pods"), "x", "n1", NULL);
+    cleanup_json cJSON *pod = json_parse(plain->json, plain->len, NULL);
+    json_map_set_str(json_ensure_object(pod, "metadata.annotations"), "kubernetes.io/config.mirror",
+                     "1");
+    cleanup_free char *mirror = json_text(pod);
+    node_graph_start(storage);
+    for (size_t i = 0; i < ARRAY_LEN(resources); i++)
+        ck_assert(node_graph_has("n1", resources[i], "x", "n1"));
+    store("", "pods", "x", "n1", mirror);
+    for (size_t i = 0; i < ARRAY_LEN(resources); i++)
+        ck_assert_msg(!node_graph_has("n1", resources[i], "x", "n1"), "%s", resources[i]);
+    ck_assert(!node_graph_has("n1", "persistentvolumes", "", "n1"));
+    ck_assert(node_graph_has("n1", "pods", "x", "n1"));
+}
+END_TEST
+
 /* --- NodeRestriction --- */
 
 /* Both objects are patches to a base: without `old` it is a creation, without `object` a
@@ -269,6 +291,29 @@ START_TEST(a_node_writes_only_its_own_pods)
     ASSERT_WRITES("", "pods", "eviction", "{}", {NULL, "{'metadata':{'name':'here'}}", NULL},
                   {NULL, "{'metadata':{'name':'there'}}", "can only evict pods"},
                   {NULL, "{'metadata':{'name':'absent'}}", "not found"});
+}
+END_TEST
+
+#define VOLUME(source)    "{'spec':{'volumes':[{'name':'v'," source "}]}}"
+#define PROJECTED(source) VOLUME("'projected':{'sources':[{" source "}]}")
+
+START_TEST(a_mirror_pod_refers_to_no_object)
+{
+    store("", "nodes", "", "n1", "{}");
+    ASSERT_WRITES(
+        "", "pods", "", MIRROR_POD, {NULL, VOLUME("'hostPath':{'path':'/a'}"), NULL},
+        {NULL, VOLUME("'iscsi':{}"), NULL}, {NULL, PROJECTED("'downwardAPI':{}"), NULL},
+        {NULL, VOLUME("'csi':{'driver':'a'}"), "reference csidrivers"},
+        {NULL, VOLUME("'glusterfs':{'endpoints':'a'}"), "reference endpoints"},
+        {NULL, VOLUME("'azureFile':{'secretName':'a'}"), "reference secrets"},
+        {NULL, VOLUME("'iscsi':{'secretRef':{'name':'a'}}"), "reference secrets"},
+        {NULL, VOLUME("'configMap':{'name':'a'}"), "reference configmaps"},
+        {NULL, VOLUME("'persistentVolumeClaim':{'claimName':'a'}"), "persistentvolumeclaims"},
+        {NULL, VOLUME("'ephemeral':{}"), "reference persistentvolumeclaims"},
+        {NULL, PROJECTED("'serviceAccountToken':{}"), "reference serviceaccounts"},
+        {NULL, PROJECTED("'clusterTrustBundle':{}"), "reference clustertrustbundles"},
+        {NULL, PROJECTED("'podCertificate':{}"), "reference podcertificates"},
+        {NULL, "{'spec':{'resourceClaims':[{'name':'a'}]}}", "reference resourceclaims"});
 }
 END_TEST
 
@@ -412,7 +457,9 @@ int main(void)
     TCase *t = tcase_with_storage("node access");
     tcase_add_test(t, a_node_has_these_rights_and_no_others);
     tcase_add_test(t, a_node_reads_its_volumes_and_their_secrets);
+    tcase_add_test(t, a_mirror_pod_gives_its_node_no_rights);
     tcase_add_test(t, a_node_writes_only_its_own_pods);
+    tcase_add_test(t, a_mirror_pod_refers_to_no_object);
     tcase_add_test(t, a_node_changes_only_harmless_parts_of_its_own_objects);
     tcase_add_test(t, a_node_gets_only_the_tokens_that_its_pods_need);
     tcase_add_test(t, a_node_requests_certificates_only_for_its_pods_as_they_are);
