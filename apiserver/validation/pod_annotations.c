@@ -1,10 +1,14 @@
 /* The annotations of a pod or a pod template that mean something to Kubernetes. */
+#include "apiserver/validation/pod_annotations.h"
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/validation/common.h"
 #include "common/json/json.h"
 #include "common/json/json_index.h"
+
+#define APPARMOR_PREFIX "container.apparmor.security.beta.kubernetes.io/"
+#define MIRROR          "kubernetes.io/config.mirror"
 
 static const char *after_prefix(const char *s, const char *prefix)
 {
@@ -48,18 +52,43 @@ void check_pod_annotations(const cJSON *pod, const struct field_path *p, struct 
     cleanup_json_index struct json_index index = {0};
     EACH (a, json_path(pod, "metadata.annotations")) {
         const char *key = a->string, *value = cJSON_IsString(a) ? a->valuestring : "",
-                   *container =
-                       after_prefix(key, "container.apparmor.security.beta.kubernetes.io/");
+                   *container = after_prefix(key, APPARMOR_PREFIX);
         if (container)
             check_apparmor_annotation(&index, spec, container, value, PATH_KEY(p, key), e);
         else if (!strcmp(key, "seccomp.security.alpha.kubernetes.io/pod") ||
                  after_prefix(key, "container.seccomp.security.alpha.kubernetes.io/"))
             check_seccomp_annotation(value, PATH_CHILD(p, key), e);
-        else if (!strcmp(key, "kubernetes.io/config.mirror") && !*text_of(spec, "nodeName"))
+        else if (!strcmp(key, MIRROR) && !*text_of(spec, "nodeName"))
             field_invalid_str(e, PATH_KEY(p, key), value,
                               "must set spec.nodeName if mirror pod annotation is set");
         else if (!strcmp(key, "controller.kubernetes.io/pod-deletion-cost") &&
                  !is_deletion_cost(value))
             field_invalid_str(e, PATH_KEY(p, key), value, "must be a 32bit integer");
+    }
+}
+
+/* What an error calls an annotation that is fixed at the pod's creation; NULL for any other. */
+static const char *fixed_annotation(const char *key)
+{
+    if (after_prefix(key, APPARMOR_PREFIX))
+        return "AppArmor annotations";
+    return strcmp(key, MIRROR) == 0 ? "mirror pod annotation" : NULL;
+}
+
+void check_pod_annotations_kept(const cJSON *pod, const cJSON *old, struct field_errors *e)
+{
+    const struct field_path *p = PATH_ROOT("metadata.annotations");
+    const cJSON *now = json_path(pod, "metadata.annotations");
+    const cJSON *before = json_path(old, "metadata.annotations");
+    cleanup_json_index struct json_index index = {0};
+    EACH (a, before) {
+        const char *what = fixed_annotation(a->string);
+        if (what && !json_equal(a, json_index_get(&index, now, a->string)))
+            field_forbidden(e, PATH_KEY(p, a->string), "may not remove or update %s", what);
+    }
+    EACH (a, now) {
+        const char *what = fixed_annotation(a->string);
+        if (what && !json_index_get(&index, before, a->string))
+            field_forbidden(e, PATH_KEY(p, a->string), "may not add %s", what);
     }
 }

@@ -9,6 +9,7 @@
 #include "apiserver/schema/members.h"
 #include "apiserver/validation/apparmor.h"
 #include "apiserver/validation/container_status.h"
+#include "apiserver/validation/pod_annotations.h"
 #include "common/api/apparmor.h"
 #include "common/api/conditions.h"
 #include "common/json/json.h"
@@ -440,18 +441,6 @@ static void check_images(const cJSON *spec, const char *list, struct field_error
                      PATH_CHILD(PATH_INDEX(PATH_CHILD(SPEC, list), i++), "image"), e);
 }
 
-static void check_apparmor_kept(const cJSON *pod, const cJSON *other, const char *why,
-                                struct field_errors *e)
-{
-    static const char prefix[] = "container.apparmor.security.beta.kubernetes.io/";
-    cleanup_json_index struct json_index index = {0};
-    EACH (a, json_path(pod, "metadata.annotations"))
-        if (!strncmp(a->string, prefix, sizeof prefix - 1) &&
-            !json_equal(
-                a, json_index_get(&index, json_path(other, "metadata.annotations"), a->string)))
-            field_forbidden(e, PATH_KEY(PATH_ROOT("metadata.annotations"), a->string), "%s", why);
-}
-
 static void check_deadline(const cJSON *now, const cJSON *old, const struct field_path *p,
                            struct field_errors *e)
 {
@@ -663,15 +652,13 @@ static void validate_pod(const cJSON *object, const cJSON *old, const struct sub
                          struct field_errors *e)
 {
     const cJSON *spec = json_get(object, "spec");
+    check_pod_annotations(object, PATH_ROOT("metadata.annotations"), e);
+    if (old)
+        check_pod_annotations_kept(object, old, e);
     if (subresource_is_status(sub))
         check_pod_status(object, old, e);
     if (sub)
         return;
-    check_pod_annotations(object, PATH_ROOT("metadata.annotations"), e);
-    if (old) {
-        check_apparmor_kept(old, object, "may not remove or update AppArmor annotations", e);
-        check_apparmor_kept(object, old, "may not add AppArmor annotations", e);
-    }
     if (old && json_equal(spec, json_get(old, "spec")))
         return;
     check_images(spec, "containers", e);
