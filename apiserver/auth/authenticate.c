@@ -199,27 +199,30 @@ static bool authenticate_bearer(struct api_request *req, const char *token, bool
     return unauthorized(err);
 }
 
+static void set_certificate_user(struct api_request *req, const char *cn, const char *uid)
+{
+    const char *const *orgs = httpd_client_orgs(req->http);
+    size_t n = 0;
+    while (orgs && orgs[n])
+        n++;
+    cleanup_free const char **groups = mem_alloc(sizeof *groups * (n + 2));
+    if (n)
+        memcpy(groups, orgs, n * sizeof *groups);
+    groups[n] = GROUP_AUTHENTICATED;
+    api_user_set(&req->user, cn, groups);
+    req->user.uid = mem_strdup(uid);
+}
+
 bool auth_authenticate(struct api_request *req, bool may_wait, struct error **err)
 {
     struct httpd_request *http = req->http;
-    if (httpd_client_cert_invalid(http))
-        return unauthorized(err);
     const char *cn = httpd_client_cn(http);
-    if (cn && *cn) {
-        const char *uid =
-            feature_enabled(FEATURE_AllowParsingUserUIDFromCertAuth) ? httpd_client_uid(http) : NULL;
-        if (uid && !*uid)
-            return unauthorized(err);
-        const char *const *orgs = httpd_client_orgs(http);
-        size_t n = 0;
-        while (orgs && orgs[n])
-            n++;
-        cleanup_free const char **groups = mem_alloc(sizeof *groups * (n + 2));
-        if (n)
-            memcpy(groups, orgs, n * sizeof *groups);
-        groups[n] = GROUP_AUTHENTICATED;
-        api_user_set(&req->user, cn, groups);
-        req->user.uid = mem_strdup(uid);
+    const char *uid =
+        feature_enabled(FEATURE_AllowParsingUserUIDFromCertAuth) ? httpd_client_uid(http) : NULL;
+    /* A refused certificate leaves the decision to the token, but is never anonymous. */
+    bool is_refused = httpd_client_cert_invalid(http) || (uid && !*uid);
+    if (!is_refused && cn && *cn) {
+        set_certificate_user(req, cn, uid);
         return true;
     }
     /* A token that nobody can vouch for is a failed login, not an anonymous request. */
@@ -230,7 +233,7 @@ bool auth_authenticate(struct api_request *req, bool may_wait, struct error **er
             token++;
         return authenticate_bearer(req, token, may_wait, err);
     }
-    if (!anonymous_may_ask(req->info.path))
+    if (is_refused || !anonymous_may_ask(req->info.path))
         return unauthorized(err);
     api_user_set(&req->user, USER_ANONYMOUS, (const char *const[]){GROUP_UNAUTHENTICATED, NULL});
     return true;
