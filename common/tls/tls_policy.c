@@ -225,10 +225,8 @@ static bool has_rsa_certificate(gnutls_session_t session)
     return rsa;
 }
 
-static int choose_suite(gnutls_session_t session, unsigned type, unsigned when, unsigned incoming,
-                        const gnutls_datum_t *hello)
+static int choose_suite(gnutls_session_t session, const gnutls_datum_t *hello)
 {
-    (void)type, (void)when, (void)incoming;
     bool offers_tls13 = false;
     gnutls_ext_raw_parse(&offers_tls13, note_tls13, hello, GNUTLS_EXT_RAW_FLAG_TLS_CLIENT_HELLO);
     if (offers_tls13 && !tls_policy.without_tls13)
@@ -245,9 +243,22 @@ static int choose_suite(gnutls_session_t session, unsigned type, unsigned when, 
     return GNUTLS_E_NO_CIPHER_SUITES;
 }
 
+/* Go ignores the keyUsage of a client certificate, so Kubernetes' signers issue some without
+ * digitalSignature. GnuTLS accepts those only in its compatibility mode. That mode also keeps
+ * extensions such as the extended master secret from being negotiated, so it starts afterwards. */
+static int before_message(gnutls_session_t session, unsigned type, unsigned when, unsigned incoming,
+                          const gnutls_datum_t *message)
+{
+    (void)when;
+    if (incoming && type == GNUTLS_HANDSHAKE_CERTIFICATE_VERIFY)
+        gnutls_session_enable_compatibility_mode(session);
+    if (type == GNUTLS_HANDSHAKE_CLIENT_HELLO && has_suites() && *min_version()->earlier)
+        return choose_suite(session, message);
+    return 0;
+}
+
 void tls_policy_attach(gnutls_session_t session)
 {
-    if (has_suites() && *min_version()->earlier)
-        gnutls_handshake_set_hook_function(session, GNUTLS_HANDSHAKE_CLIENT_HELLO, GNUTLS_HOOK_PRE,
-                                           choose_suite);
+    gnutls_handshake_set_hook_function(session, GNUTLS_HANDSHAKE_ANY, GNUTLS_HOOK_PRE,
+                                       before_message);
 }
