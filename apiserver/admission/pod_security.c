@@ -66,13 +66,14 @@ bool pod_security_configure(const cJSON *from, struct error **err)
     return true;
 }
 
-static bool is_exempt(const struct admission_request *a, const char *runtime_class)
+/* Whether the configuration's list has the value. If so, the audit event gives the reason. */
+static bool is_exempt(const struct admission_request *a, const char *list, const char *value,
+                      const char *reason)
 {
-    const cJSON *exemptions = json_get(configuration, "exemptions");
-    return exemptions &&
-           (json_has_str(json_get(exemptions, "namespaces"), a->ns) ||
-            json_has_str(json_get(exemptions, "usernames"), a->user->name) ||
-            (runtime_class && json_has_str(json_get(exemptions, "runtimeClasses"), runtime_class)));
+    if (!value || !json_has_str(json_get(json_get(configuration, "exemptions"), list), value))
+        return false;
+    a->annotate(a->ctx, LABEL "exempt", reason);
+    return true;
 }
 
 static const char *mode_label(const cJSON *labels, const char *mode, const char *suffix)
@@ -271,42 +272,37 @@ static bool containers_equal(const cJSON *a, const cJSON *b)
     return true;
 }
 
-bool pod_security_validate(struct admission_request *a, struct error **err)
+/* Whether an update leaves alone what the standards are about. */
+static bool is_unchanged(const struct admission_request *a)
 {
-    const cJSON *object = a->object, *old = a->old;
-    if (a->r->is_namespace)
-        return admit_namespace(a, object, old, err);
-    bool pod = resource_is_pod(a->r);
-    const char *path = pod ? NULL : a->r->pod_template;
-    if (!pod && !path)
-        return true;
-    const cJSON *template = pod ? object : json_path(object, path),
-                *spec = json_get(template, "spec");
-    if (old && (pod ? containers_equal(spec, json_get(old, "spec"))
-                    : json_equal(template, json_path(old, path))))
-        return true;
-    const struct stored *ns = admission_home(a);
-    if (!ns && !pod)
-        return true;
-    if (!ns) {
-        error_setf(err, "failed to lookup namespace \"%s\"", a->ns);
+    if (!a->old)
         return false;
-    }
-    if (is_exempt(a, json_str(spec, "runtimeClassName")) ||
-        (!configuration && !strstr(ns->json, LABEL))) /* as most are */
-        return true;
-    cleanup_json cJSON *namespace = json_parse(ns->json, ns->len, err);
-    if (!namespace)
-        return false;
-    const cJSON *meta = json_get(template, "metadata"),
-                *labels = json_path(namespace, "metadata.labels");
+    return resource_is_pod(a->r)
+               ? containers_equal(json_get(a->object, "spec"), json_get(a->old, "spec"))
+               : json_equal_at(a->object, a->old, a->r->pod_template);
+}
+
+/* Whether no mode that applies to the object restricts it. */
+static bool is_privileged(const cJSON *labels, bool pod)
+{
+    return policy_of(labels, "audit").level == PRIVILEGED &&
+           policy_of(labels, "warn").level == PRIVILEGED &&
+           (!pod || policy_of(labels, "enforce").level == PRIVILEGED);
+}
+
+static bool admit_template(struct admission_request *a, const cJSON *template, const cJSON *labels,
+                           struct error **err)
+{
+    const cJSON *meta = json_get(template, "metadata"), *spec = json_get(template, "spec");
     cleanup_free char *audited = violation(policy_of(labels, "audit"), meta, spec);
     if (audited) {
         cleanup_free char *text = mem_printf("would violate %s", audited);
         a->annotate(a->ctx, LABEL "audit-violations", text);
     }
-    if (pod) {
-        cleanup_free char *wrong = violation(policy_of(labels, "enforce"), meta, spec);
+    if (resource_is_pod(a->r)) {
+        struct pod_security_policy enforced = policy_of(labels, "enforce");
+        cleanup_free char *policy = policy_text(enforced), *wrong = violation(enforced, meta, spec);
+        a->annotate(a->ctx, LABEL "enforce-policy", policy);
         if (wrong) {
             cleanup_free char *why = mem_printf("violates %s", wrong);
             return admission_refuse(a, why, err);
@@ -318,4 +314,35 @@ bool pod_security_validate(struct admission_request *a, struct error **err)
         admission_warn(a, text);
     }
     return true;
+}
+
+bool pod_security_validate(struct admission_request *a, struct error **err)
+{
+    if (a->r->is_namespace)
+        return admit_namespace(a, a->object, a->old, err);
+    if (!a->r->pod_template || is_exempt(a, "namespaces", a->ns, "namespace") ||
+        is_exempt(a, "usernames", a->user->name, "user"))
+        return true;
+    bool pod = resource_is_pod(a->r);
+    const struct stored *ns = admission_home(a);
+    if (!ns && (!pod || is_unchanged(a)))
+        return true;
+    if (!ns) {
+        error_setf(err, "failed to lookup namespace \"%s\"", a->ns);
+        return false;
+    }
+    bool has_policy = configuration || strstr(ns->json, LABEL); /* most have none */
+    cleanup_json cJSON *namespace = has_policy ? json_parse(ns->json, ns->len, err) : NULL;
+    if (has_policy && !namespace)
+        return false;
+    const cJSON *labels = json_path(namespace, "metadata.labels");
+    if (!has_policy || is_privileged(labels, pod)) {
+        if (pod)
+            a->annotate(a->ctx, LABEL "enforce-policy", "privileged:latest");
+        return true;
+    }
+    const cJSON *template = pod ? a->object : json_path(a->object, a->r->pod_template);
+    const char *runtime_class = json_str(template, "spec.runtimeClassName");
+    return is_unchanged(a) || is_exempt(a, "runtimeClasses", runtime_class, "runtimeClass") ||
+           admit_template(a, template, labels, err);
 }

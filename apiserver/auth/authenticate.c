@@ -191,6 +191,7 @@ static bool authenticate_bearer(struct api_request *req, const char *token, bool
     if (auth_authenticate_token(token, NULL, may_wait, &req->user, NULL, &why)) {
         if (req->user.warning)
             api_warn(req, req->user.warning);
+        token_annotate_legacy_use(req, token);
         return true;
     }
     if (error_is(why, AUTH_MUST_WAIT))

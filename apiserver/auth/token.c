@@ -306,6 +306,16 @@ bool token_authenticate(const char *token, const cJSON *audiences, bool may_wait
            authenticate_from_cache(token, audiences, out, found, err);
 }
 
+void token_annotate_legacy_use(struct api_request *req, const char *token)
+{
+    /* Every other ServiceAccount token has a credential ID among the user's extras. */
+    if (req->user.extra || !text_after(req->user.name, SA_USER_PREFIX))
+        return;
+    cleanup_json cJSON *claims = claims_of(token, NULL);
+    if (token_is_of_secret(claims))
+        token_annotate_secret(req, claims);
+}
+
 /* --- giving one --- */
 
 static bool bad_duration(int64_t seconds, const char *account, struct error **err)
@@ -440,6 +450,8 @@ bool token_request(struct api_request *req, cJSON *request, struct error **err)
     cleanup_free char *token = jwt_sign(tokens.keys, claims, err);
     if (!token)
         return false;
+    cleanup_free char *credential = mem_printf("JTI=%s", id);
+    api_annotate(req, "authentication.kubernetes.io/issued-credential-id", credential);
     json_set_str(request, "metadata.name", name);
     json_set_str(request, "metadata.namespace", ns);
     json_set_str(request, "metadata.uid", account->uid);

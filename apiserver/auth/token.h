@@ -15,6 +15,9 @@ bool token_filler_start(const struct api_config *config, struct storage *storage
  * only if the cache lacks what the token names. */
 bool token_authenticate(const char *token, const cJSON *audiences, bool may_wait,
                         struct api_user *out, cJSON **found, struct error **err);
+/* Adds Kubernetes' audit annotations if the token that has authenticated the request is a Secret's.
+ */
+void token_annotate_legacy_use(struct api_request *req, const char *token);
 /* What tokens for this API are meant for: an array of strings. */
 const cJSON *token_api_audiences(void);
 /* Those of `wanted` that are `named` (a string or an array); a new array. */

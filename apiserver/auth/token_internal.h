@@ -23,6 +23,8 @@ bool token_is_of_secret(const cJSON *claims);
 void token_note_use(const char *ns, const cJSON *secret);
 bool token_authenticate_secret(const char *token, const cJSON *claims, struct api_user *out,
                                struct error **err);
+/* Names the user and the Secret in the request's audit annotations. */
+void token_annotate_secret(struct api_request *req, const cJSON *claims);
 /* Refuses a token with a good signature because the cache lacks its account or what it is bound to.
  * Returns false. */
 bool token_invalidated(struct error **err, const char *why);
