@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Machines with systemd: the control plane's confinement, revoking access, and rotating the key that encrypts Secrets.
+# Machines with systemd: the control plane's confinement and ports, revoking access, and rotating the key that encrypts Secrets.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
@@ -26,6 +26,7 @@ start_cluster() {
 }
 join_worker() { on worker sh -c "$(on one skiff token create) $timeout"; }
 check "a control plane and the worker start" start_cluster || give_up
+. tests/integration/access/security/ports.sh
 . tests/integration/access/security/key-rotation.sh
 . tests/integration/access/security/revocation.sh
 . tests/integration/access/security/older-backups.sh

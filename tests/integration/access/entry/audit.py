@@ -22,7 +22,7 @@ def comparable(value, name=""):
     if re.search("Timestamp$|^uid$|^resourceVersion$|credential-id$|^managedFields$", name):
         return bool(value)
     if isinstance(value, dict):
-        return {k: comparable(v, k) for k, v in value.items() if "latency" not in k and not k.startswith("pod-security")}
+        return {k: comparable(v, k) for k, v in value.items() if "latency" not in k}
     return [comparable(v) for v in value] if isinstance(value, list) else value
 
 

@@ -7,7 +7,8 @@ import traceback
 
 import harness
 
-for name in sys.argv[4:] or ["fairness", "authentication", "authorization", "audit", "tracing", "outbound", "access", "prefix", "admission"] + ["gates"] * harness.COMPARED:
+for name in sys.argv[4:] or ["fairness", "authentication", "authorization", "audit", "tracing", "outbound", "access", "prefix", "admission",
+                             "credentials", "promises"] + ["gates"] * harness.COMPARED:
     for scenario in importlib.import_module(name).SCENARIOS:
         try:
             scenario()

@@ -3,6 +3,7 @@
 private=$root/etc/private audit=$root/var/log/kubernetes
 pid_of() { on one systemctl show -P MainPID "skiff-$1"; }
 status_of() { on one cat "/proc/$(pid_of "$1")/status" | grep -E '^(Uid|Gid|Groups|CapPrm|NoNewPrivs|Seccomp):' | xargs; }
+filters_of() { on one sed -n 's/^Seccomp_filters:\s*//p' "/proc/$(pid_of "$1")/status"; }
 permissions() { stat -c '%n %U:%G %a' "$private"{,/*} "$audit"{,/audit.log} && cat "$root"/etc/{passwd,group}; }
 
 write_private_files() (
@@ -50,6 +51,8 @@ check "init" on one skiff init --disable ingress,dns --timeout $((30 * PATIENCE)
 while read -r name id capabilities; do
     check_output "$name has a user of its own and a system call filter" \
         "^Uid:( $id){4} Gid:( $id){4} Groups: CapPrm: 0+$capabilities NoNewPrivs: 1 Seccomp: 2\$" status_of "$name"
+    # The agent has only the filters that systemd adds for the restrictions in all these units.
+    check "the filter is its own, beside systemd's" test "$(filters_of "$name")" -gt "$(filters_of agent)"
     check_empty "that user can read no key" on one sh -c "for file in /etc/kubernetes/*.conf /etc/kubernetes/pki/*.key /etc/kubernetes/pki/*.yaml; do
         setpriv --reuid $id --regid $id --clear-groups sh -c '! test -r \$0' \$file || exit; done"
 done <<'TABLE'
