@@ -154,8 +154,6 @@ struct resource {
     void (*set_defaults)(
         cJSON *object); /* all of them, the schema's too; idempotent. NULL: the schema's */
     void (*note_requestor)(const struct write *w, cJSON *object); /* on create, before admission */
-    void (*complete)(const struct api_request *req,
-                     cJSON *object); /* after admission that changes */
     /* The two paths that a write cannot come to own in managedFields. NULL hook: status; or for
      * /status, spec and status_keeps. */
     const char *const *(*unowned)(const struct subresource *sub);

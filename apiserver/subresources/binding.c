@@ -5,7 +5,7 @@
 #include "apiserver/schema/members.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/write/write.h"
-#include "apiserver/validation/common.h"
+#include "apiserver/validation/pod_annotations.h"
 #include "common/api/conditions.h"
 #include "common/json/json.h"
 #include "common/json/json_fields.h"
@@ -90,6 +90,12 @@ static cJSON *bind_change(void *userdata, cJSON *current, const struct stored *s
         cleanup_members struct members map = members_of(json_ensure_object(pod, maps[i]));
         cJSON_ArrayForEach(item, given)
             members_set(&map, item->string, json_dup(item));
+    }
+    cleanup_field_errors struct field_errors errors = {0};
+    check_pod_annotations_kept(pod, current, &errors);
+    if (!field_errors_check(&errors, "", "Pod", b->name, err)) {
+        cJSON_Delete(pod);
+        return NULL;
     }
     condition_set(conditions_ensure(pod), "PodScheduled", "True", NULL, NULL);
     json_remove(condition_of(pod, "PodScheduled"), "observedGeneration");

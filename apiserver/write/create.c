@@ -108,8 +108,6 @@ static bool note_manager(struct write *w, cJSON *object, struct error **err)
 /* What the server adds to some kinds. */
 static bool add_server_fields(struct write *w, cJSON *object, struct error **err)
 {
-    if (w->r->complete)
-        w->r->complete(w->req, object);
     return gated_fields_drop(w, object, NULL, err) &&
            (!w->r->prepare || w->r->prepare(object, NULL, NULL, err));
 }

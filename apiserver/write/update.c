@@ -106,8 +106,6 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, s
     if (!admit_mutating(u, &a, at, old, err))
         return false;
     object = *at;
-    if (r->complete)
-        r->complete(w->req, object);
     const struct subresource *sub = resource_subresource(r, u->sub);
     if (!gated_fields_drop(w, object, old, err) ||
         (r->prepare && !r->prepare(object, old, sub, err)))

@@ -1,6 +1,6 @@
 /* Deletes the Secrets of type kubernetes.io/service-account-token whose ServiceAccount does not
- * exist, and takes a deleted one out of its ServiceAccount's list. The apiserver fills in the token
- * when such a Secret is written. */
+ * exist, and takes a deleted one out of its ServiceAccount's list. The apiserver adds the token
+ * after such a Secret is written. */
 #include <stdlib.h>
 #include <string.h>
 #include "common/base/mem.h"
@@ -63,15 +63,6 @@ static bool remove_reference(struct controller *c, const char *key, struct error
            write_back(c, "serviceaccounts", account, err);
 }
 
-/* The ServiceAccount was created just after the Secret. Another write makes the apiserver fill it.
- */
-static bool fill_secret(struct controller *c, const struct kube_object *cached, struct error **err)
-{
-    cleanup_json cJSON *secret = NULL;
-    return read_in_namespace(c, "secrets", cached->ns, cached->name, &secret, err) &&
-           (!secret || write_back(c, "secrets", secret, err));
-}
-
 static bool sync_token_secret(struct controller *c, const char *key, struct error **err)
 {
     struct token_secrets *s = c->state;
@@ -89,9 +80,7 @@ static bool sync_token_secret(struct controller *c, const char *key, struct erro
     cleanup_json cJSON *account = NULL;
     if (!read_in_namespace(c, "serviceaccounts", secret->ns, name, &account, err))
         return false;
-    if (account && !has_uid)
-        return fill_secret(c, secret, err);
-    if (account && same_text(meta_uid(account), uid))
+    if (account && (!has_uid || same_text(meta_uid(account), uid)))
         return true;
     cleanup_free char *path = object_path("v1", "secrets", secret->json);
     return delete_observed(c->client, path, secret->json, (struct deletion){0}, err);

@@ -134,6 +134,18 @@ def test_reviews():
         expect(f"a local review cannot ask about {what}", api.ask("POST", local, {"spec": {"user": "reader", **spec}}), 422, message)
 
 
+def test_binding_annotations():
+    def bind(annotations):
+        binding = {"metadata": {"name": "unbound", "annotations": annotations}, "target": {"name": "n"}}
+        return api.ask("POST", f"{PODS}/unbound/binding", binding)
+
+    api.must("POST", PODS, named("unbound", spec=POD))
+    expect("a Binding cannot turn AppArmor off", bind({"container.apparmor.security.beta.kubernetes.io/c": "unconfined"}), 422,
+           "may not add AppArmor annotations")
+    expect("a Binding can add other annotations", bind({"a": "b"}), 201)
+    api.must("DELETE", f"{PODS}/unbound?gracePeriodSeconds=0")
+
+
 def test_creation_by_update():
     leases = "/apis/coordination.k8s.io/v1/namespaces/x/leases"
     grant("editor", ["update"], "leases", "coordination.k8s.io")
@@ -315,6 +327,7 @@ api.must("POST", f"{CORE}/serviceaccounts", named("default"))
 test_legacy_tokens()
 test_bound_tokens()
 test_reviews()
+test_binding_annotations()
 test_creation_by_update()
 test_apply_with_uid()
 test_authorizer_in_policies()
