@@ -36,13 +36,26 @@ void answer_review(struct write *w)
         reply_complete(w, w->r->type, object);
 }
 
+/* Admission must not be shown another ServiceAccount than the one that gets the token. */
+static bool check_token_request(const struct write *w, cJSON *request, struct error **err)
+{
+    const char *name = json_str_or(request, "metadata.name", "");
+    cleanup_field_errors struct field_errors errors = {0};
+    if (*name && !same_text(name, w->name))
+        field_invalid_str(&errors, PATH_CHILD(PATH_ROOT("metadata"), "name"), name,
+                          "must match the service account name if specified");
+    return meta_check_namespace(w, request, err) &&
+           field_errors_check(&errors, "authentication.k8s.io", "TokenRequest", w->name, err);
+}
+
 /* serviceaccounts/token: answered, never stored. */
 void give_token(struct write *w)
 {
     cleanup_error struct error *err = NULL;
     const struct schema_type *type = schema_find("authentication.k8s.io", "v1", "TokenRequest");
     cleanup_json cJSON *object = write_decode(w, type, &err);
-    if (!object || !write_admit(w, ADMISSION_CREATE, type, object, &err) ||
+    if (!object || !check_token_request(w, object, &err) ||
+        !write_admit(w, ADMISSION_CREATE, type, object, &err) ||
         !token_request(w->req, object, &err))
         api_reply_error(w->req, err);
     else
