@@ -22,6 +22,7 @@
 #include "common/tls/tls_policy.h"
 #include "common/confine/confine.h"
 #include "controller-manager/controllers.h"
+#include "controller-manager/framework/accounts.h"
 #include "controller-manager/framework/names.h"
 #include "controller-manager/services/servicelb_ports.h"
 #include "controller-manager/certificates/signer.h"
@@ -218,8 +219,9 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         SIGNER_FLAGS(2, "kubelet-serving"),
         SIGNER_FLAGS(3, "legacy-unknown"),
         {"use-service-account-credentials", FLAG_BOOL, &f->use_service_accounts,
-         "Let each controller act as its own ServiceAccount in kube-system, as Kubernetes' default "
-         "roles expect"},
+         "Let each controller act as its own ServiceAccount in kube-system, as the default "
+         "roles expect. Without this flag, it is on if the kubeconfig's user is "
+         "system:kube-controller-manager"},
         {"cluster-signing-duration", FLAG_DURATION_MS, &f->signing_duration_ms,
          "Maximum lifetime of a signed certificate"},
         {"node-monitor-period", FLAG_DURATION_MS, &f->node_monitor_period_ms,
@@ -476,6 +478,8 @@ int main(int argc, char **argv)
     }
     log_info("Starting", "version", SKIFF_VERSION, "leaderElect",
              f.leader_elect ? "true" : "false");
+    if (!component_flag_given(argc, argv, "use-service-account-credentials"))
+        p.options.use_service_accounts = accounts_are_needed(p.client);
     span_export_start_client("controller-manager", NULL, p.client);
     struct leader_election *election = NULL;
     if (f.leader_elect) {

@@ -96,9 +96,11 @@ void kube_client_free(struct kube_client *c)
 {
     if (!c)
         return;
-    account_tokens_free(c->account);
     kube_servers_free(c->servers);
-    http_client_free(c->http);
+    if (!c->account)
+        http_client_free(c->http);
+    account_tokens_free(c->account);
+    kube_client_free(c->anonymous);
     http2_client_free(c->watches);
     tls_client_free(c->tls);
     int fds[] = {c->ca_fd, c->cert_fd, c->key_fd};
@@ -115,6 +117,8 @@ void kube_client_reconnect(struct kube_client *c)
 {
     http_client_drop_connections(c->http);
     http2_client_retire_connection(c->watches);
+    if (c->anonymous)
+        kube_client_reconnect(c->anonymous);
 }
 
 bool kube_client_server_certificate(struct kube_client *c, struct buf *out, struct error **err)
@@ -244,6 +248,8 @@ static void add_headers(struct kube_client *c, const char *accept, const char *c
  * a certificate that has been renewed since, or a clock that has been corrected. */
 static bool is_refused(struct kube_client *c, const struct http_response *answer)
 {
+    if (answer->status == 401 && c->account)
+        account_tokens_refused(c->account);
     if (answer->status == 401 && c->config.cert_file)
         http_client_drop_connections(c->http);
     return answer->status == 401 && c->config.cert_file;

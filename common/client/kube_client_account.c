@@ -5,13 +5,12 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/trace/span_step.h"
 
 enum {
     TOKEN_SECONDS = 3600,
-    /* Much earlier than it expires: a token also ends when its account is deleted, or when the
-     * server's clock jumps. */
-    RENEW_MS = 5 * 60 * 1000,
-    RETRY_MS = 1000,
+    RENEW_MS = TOKEN_SECONDS / 2 * 1000,
+    RETRY_MS = 200, /* the least time between two requests for a token */
 };
 
 struct account_tokens {
@@ -19,7 +18,7 @@ struct account_tokens {
     char *namespace, *name;
     pthread_mutex_t lock; /* of the rest; held while a token is requested */
     char *token;
-    int64_t renew_at_ms;
+    int64_t requested_at_ms, renew_at_ms;
 };
 
 static cJSON *request_token(const struct account_tokens *a, struct error **err)
@@ -31,32 +30,35 @@ static cJSON *request_token(const struct account_tokens *a, struct error **err)
     return kube_create(a->issuer, path, request, err);
 }
 
-static cJSON *create_account_and_token(const struct account_tokens *a, struct error **err)
+bool kube_create_account(struct kube_client *c, const char *namespace, const char *name,
+                         struct error **err)
 {
-    cleanup_free char *path = kube_path_new("v1", "serviceaccounts", a->namespace, NULL, NULL);
+    cleanup_free char *path = kube_path_new("v1", "serviceaccounts", namespace, NULL, NULL);
     cleanup_json cJSON *account = cJSON_CreateObject();
-    json_set_str(account, "metadata.name", a->name);
+    json_set_str(account, "metadata.name", name);
     struct error *why = NULL;
-    cleanup_json cJSON *created = kube_create(a->issuer, path, account, &why);
-    if (!created && !kube_error_is(why, "AlreadyExists")) {
-        error_move(err, why);
-        return NULL;
-    }
-    error_free(why);
-    return request_token(a, err);
+    cleanup_json cJSON *created = kube_create(c, path, account, &why);
+    bool exists = created || kube_error_is(why, "AlreadyExists");
+    error_move(exists ? NULL : err, why);
+    return exists;
 }
 
 static void renew_token(struct account_tokens *a)
 {
+    struct step *step = step_current();
+    step_set_current(NULL); /* these requests are no part of the caller's work */
     cleanup_error struct error *err = NULL;
     cleanup_json cJSON *answer = request_token(a, &err);
     if (kube_error_is(err, "NotFound")) {
         error_free(err);
         err = NULL;
-        answer = create_account_and_token(a, &err);
+        if (kube_create_account(a->issuer, a->namespace, a->name, &err))
+            answer = request_token(a, &err);
     }
+    step_set_current(step);
     const char *token = json_str(answer, "status.token");
-    a->renew_at_ms = time_monotonic_ms() + (token ? RENEW_MS : RETRY_MS);
+    a->requested_at_ms = time_monotonic_ms();
+    a->renew_at_ms = a->requested_at_ms + (token ? RENEW_MS : RETRY_MS);
     if (!token) {
         log_warn("Cannot get a token for a ServiceAccount", "name", a->name, "err",
                  error_message(err));
@@ -75,6 +77,13 @@ char *account_tokens_authorization(struct account_tokens *a)
     char *header = mem_printf("Authorization: Bearer %s", a->token ? a->token : "none");
     pthread_mutex_unlock(&a->lock);
     return header;
+}
+
+void account_tokens_refused(struct account_tokens *a)
+{
+    pthread_mutex_lock(&a->lock);
+    a->renew_at_ms = a->requested_at_ms + RETRY_MS;
+    pthread_mutex_unlock(&a->lock);
 }
 
 void account_tokens_free(struct account_tokens *a)
@@ -99,9 +108,14 @@ struct kube_client *kube_client_for_account(struct kube_client *issuer, const ch
                                               .proxy_url = issuer->config.proxy_url,
                                               .server_name = issuer->config.server_name,
                                               .user_agent = user_agent};
+    /* All accounts share connections, but not the issuer's: its certificate would count. */
+    if (!issuer->anonymous && !(issuer->anonymous = kube_client_new(&config, err)))
+        return NULL;
     struct kube_client *client = kube_client_new(&config, err);
     if (!client)
         return NULL;
+    http_client_free(client->http);
+    client->http = issuer->anonymous->http;
     client->account = mem_alloc(sizeof *client->account);
     *client->account = (struct account_tokens){.issuer = issuer,
                                                .namespace = mem_strdup(namespace),

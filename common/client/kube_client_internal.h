@@ -22,6 +22,7 @@ struct kube_client {
     struct http2_client *watches;
     struct kube_servers *servers;
     struct account_tokens *account; /* of a client that acts as a ServiceAccount, or NULL */
+    struct kube_client *anonymous;  /* owns the `http` of the accounts that this one issues for */
     pthread_mutex_t lock;           /* of what follows */
     struct stream_wake *streams;
     char *token;
@@ -45,4 +46,6 @@ void kube_client_status_error(long http_status, const char *body, size_t len, st
 char *kube_client_authorization(struct kube_client *c);
 /* The same for a ServiceAccount; blocks if a new token has to be requested. */
 char *account_tokens_authorization(struct account_tokens *a);
+/* After a 401: the account may have been deleted, or the signing key replaced. */
+void account_tokens_refused(struct account_tokens *a);
 void account_tokens_free(struct account_tokens *a); /* accepts NULL */

@@ -340,6 +340,8 @@ static bool stream(struct kube_client *c, const char *path_and_query,
         error_wrap(&why, "watching %s", path_and_query);
         error_move(err, why);
     } else if (s.status >= 400) {
+        if (s.status == 401 && c->account)
+            account_tokens_refused(c->account);
         if (s.status >= 500)
             kube_servers_fail_over(c->servers, server, 0);
         kube_client_status_error(s.status, buf_str(&s.pending), s.pending.len, err);

@@ -1,6 +1,7 @@
 #include "common/testing/fault_selectors.h"
 #include <fnmatch.h>
 #include <strings.h>
+#include "common/api/controller_accounts.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 
@@ -95,7 +96,7 @@ static bool matches_resource(const char *pattern, const struct fault_subject *su
 
 bool fault_is_from_component(const struct fault_subject *subject)
 {
-    return one_of(subject->user, FAULT_COMPONENT_USER ",system:kube-controller-manager");
+    return same_text(subject->user, FAULT_COMPONENT_USER) || user_is_controller(subject->user);
 }
 
 bool fault_selects_client(const struct fault_rule *rule, const struct fault_subject *subject,

@@ -106,7 +106,7 @@ static bool clean_unused_token(struct controller *c, const cJSON *secret, int64_
     int64_t invalid = date_seconds(json_map_str(meta_labels(secret), INVALID_SINCE));
     if (invalid >= limit || meta_created(secret) >= limit || meta_deleting(secret) ||
         (used && (date_seconds(used) < 0 || date_seconds(used) >= limit)) ||
-        !is_of_account(c, secret) || is_in_use(c->client, secret))
+        !is_of_account(c, secret) || is_in_use(manager_config(c->manager)->client, secret))
         return true;
     cleanup_free char *path =
         kube_path_new("v1", "secrets", meta_ns(secret), meta_name(secret), NULL);

@@ -1,65 +1,59 @@
 #include "controller-manager/framework/accounts.h"
-#include <string.h>
+#include "common/api/controller_accounts.h"
+#include "common/base/backoff.h"
+#include "common/base/log.h"
+#include "common/base/text.h"
+#include "common/base/timefmt.h"
 #include "common/client/kube_client_account.h"
-#include "common/base/mem.h"
+#include "common/json/json.h"
+#include "common/linux/service_notify.h"
+#include "common/program/component.h"
 
-/* The names of controllers, and of the accounts that Kubernetes' default roles are bound to. */
-static const char *const accounts[][2] = {
-    {"bootstrap-signer-controller", "bootstrap-signer"},
-    {"certificatesigningrequest-approving-controller", "certificate-controller"},
-    {"certificatesigningrequest-cleaner-controller", "certificate-controller"},
-    {"certificatesigningrequest-signing-controller", "certificate-controller"},
-    {"clusterrole-aggregation-controller", "clusterrole-aggregation-controller"},
-    {"cronjob-controller", "cronjob-controller"},
-    {"daemonset-controller", "daemon-set-controller"},
-    {"deployment-controller", "deployment-controller"},
-    {"device-taint-eviction-controller", "device-taint-eviction-controller"},
-    {"disruption-controller", "disruption-controller"},
-    {"endpoints-controller", "endpoint-controller"},
-    {"endpointslice-controller", "endpointslice-controller"},
-    {"endpointslice-mirroring-controller", "endpointslicemirroring-controller"},
-    {"ephemeral-volume-controller", "ephemeral-volume-controller"},
-    {"garbage-collector-controller", "generic-garbage-collector"},
-    {"horizontal-pod-autoscaler-controller", "horizontal-pod-autoscaler"},
-    {"job-controller", "job-controller"},
-    {"kube-apiserver-serving-clustertrustbundle-publisher-controller",
-     "kube-apiserver-serving-clustertrustbundle-publisher"},
-    {"legacy-serviceaccount-token-cleaner-controller", "legacy-service-account-token-cleaner"},
-    {"namespace-controller", "namespace-controller"},
-    {"node-ipam-controller", "node-controller"},
-    {"node-lifecycle-controller", "node-controller"},
-    {"persistentvolume-attach-detach-controller", "attachdetach-controller"},
-    {"persistentvolume-binder-controller", "persistent-volume-binder"},
-    {"persistentvolume-expander-controller", "expand-controller"},
-    {"persistentvolume-protection-controller", "pv-protection-controller"},
-    {"persistentvolumeclaim-protection-controller", "pvc-protection-controller"},
-    {"pod-garbage-collector-controller", "pod-garbage-collector"},
-    {"podcertificaterequest-cleaner-controller", "podcertificaterequestcleaner"},
-    {"replicaset-controller", "replicaset-controller"},
-    {"replicationcontroller-controller", "replication-controller"},
-    {"resourceclaim-controller", "resource-claim-controller"},
-    {"resourcequota-controller", "resourcequota-controller"},
-    {"root-ca-certificate-publisher-controller", "root-ca-cert-publisher"},
-    {"service-cidr-controller", "service-cidrs-controller"},
-    {"service-lb-controller", "service-controller"},
-    {"serviceaccount-controller", "service-account-controller"},
-    {"storage-version-migrator-controller", "storage-version-migrator-controller"},
-    {"taint-eviction-controller", "node-controller"},
-    {"token-cleaner-controller", "token-cleaner"},
-    {"ttl-after-finished-controller", "ttl-after-finished-controller"},
-    {"ttl-controller", "ttl-controller"},
-    {"volumeattributesclass-protection-controller", "volumeattributesclass-protection-controller"},
-};
+#define NAMESPACE "kube-system"
+enum { RETRY_MIN_MS = 10, RETRY_MAX_MS = 500 };
+enum { REFUSALS_MAX = 20 }; /* a kube-apiserver that is starting refuses everything */
+
+/* A part of a controller has that controller's account, unless it has one of its own. */
+static const char *account_of(const struct controller_type *type)
+{
+    const char *own = controller_account_name(type->name);
+    return own || !type->part_of ? own : controller_account_name(type->part_of);
+}
 
 struct kube_client *account_client_new(struct kube_client *manager_client,
                                        const struct controller_type *type)
 {
-    /* It has no account, because in Kubernetes the apiserver does its work. */
-    if (strcmp(type->name, "ipallocator-repair-controller") == 0)
-        return NULL;
-    const char *name = type->part_of ? type->part_of : type->name;
-    for (size_t i = 0; i < ARRAY_LEN(accounts); i++)
-        if (strcmp(accounts[i][0], name) == 0)
-            return kube_client_for_account(manager_client, "kube-system", accounts[i][1], NULL);
-    return NULL;
+    const char *name = account_of(type);
+    return name ? kube_client_for_account(manager_client, NAMESPACE, name, NULL) : NULL;
+}
+
+void account_create(const struct controller *c)
+{
+    const char *name = controller_account_name(c->type->name);
+    struct informer *accounts = manager_find_informer(c->manager, "v1", "serviceaccounts");
+    cleanup_object struct kube_object *cached =
+        name && accounts ? informer_get_ns(accounts, NAMESPACE, name) : NULL;
+    if (name && !cached)
+        kube_create_account(manager_config(c->manager)->client, NAMESPACE, name, NULL);
+}
+
+bool accounts_are_needed(struct kube_client *manager_client)
+{
+    cleanup_json cJSON *request = cJSON_CreateObject();
+    for (int attempt = 0, refusals = 0; !component_stopping(); attempt++) {
+        cleanup_error struct error *err = NULL;
+        cleanup_json cJSON *review = kube_create(
+            manager_client, "/apis/authentication.k8s.io/v1/selfsubjectreviews", request, &err);
+        if (review || err->code == 404 || (err->code == 403 && ++refusals > REFUSALS_MAX))
+            return same_text(json_str_or(review, "status.userInfo.username", ""),
+                             CONTROLLER_MANAGER_USER) &&
+                   !json_has_str(json_path(review, "status.userInfo.groups"), "system:masters");
+        if (!attempt) {
+            log_warn("Cannot ask the API server for the user's name; will retry", "err",
+                     error_message(err));
+            service_notify_ready("Waiting for the API server");
+        }
+        time_sleep_ms(backoff_delay(RETRY_MIN_MS, RETRY_MAX_MS, attempt));
+    }
+    return false;
 }

@@ -2,7 +2,12 @@
 #pragma once
 #include "controller-manager/framework/controller.h"
 
-/* A new client for the controller's account. NULL for a controller that Kubernetes has no account
- * for, which keeps the manager's identity. */
+/* A new client for the controller's account. NULL for a controller that has none. */
 struct kube_client *account_client_new(struct kube_client *manager_client,
                                        const struct controller_type *type);
+/* Creates the controller's account unless the manager's cache shows it. Otherwise the controller
+ * would do so at its first request, perhaps while a webhook that must admit it is down. */
+void account_create(const struct controller *c);
+/* Whether the client's user is system:kube-controller-manager, whose own role does not cover the
+ * controllers' work. Waits until the API server answers, or the process stops. */
+bool accounts_are_needed(struct kube_client *manager_client);

@@ -70,7 +70,7 @@ struct signer_files {
 };
 
 struct manager_options {
-    /* Informers and events use this client, and so do the reads that a controller's role in
+    /* Informers use this client, and so do the reads that a controller's role in
      * Kubernetes does not allow, because its controller takes them from an informer. */
     struct kube_client *client;
     bool use_service_accounts;

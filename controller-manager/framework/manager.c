@@ -187,7 +187,7 @@ struct recorder *manager_recorder(struct manager *m, const char *component)
     ARRAY_GROW(m->recorders, m->recorder_count);
     struct component_recorder *r = &m->recorders[m->recorder_count++];
     r->component = mem_strdup(component);
-    r->recorder = recorder_new(m->options.client, component, NULL);
+    r->recorder = recorder_new(m->in_setup->client, component, NULL);
     return r->recorder;
 }
 
@@ -327,6 +327,9 @@ static void *start_all(void *p)
     }
     atomic_store(&m->running, true);
     log_info("Started controllers", "count", log_int((long long)m->controller_count));
+    for (size_t i = 0; i < m->controller_count && !manager_stopping(m); i++)
+        if (m->options.use_service_accounts)
+            account_create(&m->controllers[i]);
     return NULL;
 }
 
@@ -369,15 +372,15 @@ void manager_free(struct manager *m)
     for (size_t i = m->controller_count; i-- > 0;)
         if (m->controllers[i].type->free_state)
             m->controllers[i].type->free_state(&m->controllers[i]);
+    for (size_t i = 0; i < m->recorder_count; i++) {
+        recorder_free(m->recorders[i].recorder);
+        free(m->recorders[i].component);
+    }
     for (size_t i = 0; i < m->controller_count; i++) {
         free(m->controllers[i].needed);
         workqueue_free(m->controllers[i].queue);
         if (m->controllers[i].client != m->options.client)
             kube_client_free(m->controllers[i].client);
-    }
-    for (size_t i = 0; i < m->recorder_count; i++) {
-        recorder_free(m->recorders[i].recorder);
-        free(m->recorders[i].component);
     }
     free(m->informers);
     free(m->recorders);

@@ -26,6 +26,14 @@ cJSON *update_object(struct kube_client *c, const char *api_version, const char 
     return kube_update(c, path, object, err);
 }
 
+bool read_listed(struct kube_client *c, const char *path, cJSON **object, struct error **err)
+{
+    cleanup_free char *query = kube_path_as_list(path);
+    cleanup_json cJSON *list = kube_get(c, query, err);
+    *object = cJSON_DetachItemFromArray(json_get(list, "items"), 0);
+    return list != NULL;
+}
+
 cJSON *get_or_list(struct kube_client *c, const char *path, struct error **err)
 {
     struct error *e = NULL;
@@ -36,10 +44,7 @@ cJSON *get_or_list(struct kube_client *c, const char *path, struct error **err)
         return object;
     }
     error_free(e);
-    cleanup_free char *query = kube_path_as_list(path);
-    cleanup_json cJSON *list = kube_get(c, query, err);
-    object = cJSON_DetachItemFromArray(json_get(list, "items"), 0);
-    if (list && !object)
+    if (read_listed(c, path, &object, err) && !object)
         error_set(err, 404, "NotFound", "%s not found", path);
     return object;
 }

@@ -46,3 +46,5 @@ bool is_spec_current(struct kube_client *c, const char *api_version, const char 
                      const cJSON *object, struct error **err);
 /* Reads one object. Several of Kubernetes' default roles may list a resource but not get it. */
 cJSON *get_or_list(struct kube_client *c, const char *path, struct error **err);
+/* As read_live() of any UID, for a role that may only list. */
+bool read_listed(struct kube_client *c, const char *path, cJSON **object, struct error **err);

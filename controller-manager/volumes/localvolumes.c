@@ -208,7 +208,7 @@ static bool find_directory(struct kube_client *client, struct informer *nodes, c
             continue;
         cleanup_free char *path = object_path("v1", "nodes", node->json);
         cleanup_json cJSON *live = NULL;
-        if (!read_live(client, path, NULL, &live, err))
+        if (!read_listed(client, path, &live, err))
             return false;
         if (reports_directory(live, volume))
             *found = DIRECTORY_PRESENT;

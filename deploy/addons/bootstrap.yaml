@@ -95,7 +95,7 @@ kind: RoleBinding
 metadata: {name: "skiff:node-renewal-token-controller", namespace: kube-system}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: "skiff:node-renewal-token-controller"}
 subjects:
-  - {apiGroup: rbac.authorization.k8s.io, kind: User, name: "system:kube-controller-manager"}
+  - {kind: ServiceAccount, namespace: kube-system, name: node-renewal-token-controller}
 ---
 # `skiff join` asks which address its requests come from.
 apiVersion: rbac.authorization.k8s.io/v1

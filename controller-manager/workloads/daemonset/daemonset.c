@@ -83,7 +83,7 @@ static bool is_node_confirmed(const struct look *x, const struct daemon_node *no
         return true;
     cleanup_free char *path = kube_path_new("v1", "nodes", NULL, node->name, NULL);
     cleanup_json cJSON *live = NULL;
-    if (!read_live(manager_config(x->c->manager)->client, path, NULL, &live, err))
+    if (!read_listed(x->c->client, path, &live, err))
         return false;
     struct daemon_fit fit = live ? daemon_fit(x->nodes.spec, live) : (struct daemon_fit){0};
     return !fit.should_run && fit.may_stay == node->may_stay;

@@ -68,6 +68,10 @@ class ControlPlane:
         self.kubeconfig = self.directory / "kubeconfig"
         text = Path(self.pki, "admin.kubeconfig").read_text()
         self.kubeconfig.write_text(re.sub(r'server: "[^"]*"', f'server: "https://{self.api.address}"', text))
+        # Skiff's controllers have only their default roles, so a call that they lack the right for shows as a difference.
+        self.manager_kubeconfig = self.directory / "manager.kubeconfig"
+        user = "user: {as: 'system:kube-controller-manager', " if self.is_skiff else "user: {"
+        self.manager_kubeconfig.write_text(self.kubeconfig.read_text().replace("user: {", user))
 
     def program(self, component):
         if self.is_skiff:
@@ -91,7 +95,8 @@ class ControlPlane:
                     "--service-account-issuer=https://kubernetes.default.svc", "--disable-admission-plugins=ServiceAccount",
                     f"--proxy-client-cert-file={pki}/server.crt", f"--proxy-client-key-file={pki}/server.key",
                     "--enable-priority-and-fairness=false", "--endpoint-reconciler-type=none", "--emulated-version=1.34"]
-        client = [f"--kubeconfig={self.kubeconfig}", "--leader-elect=false", "--secure-port=0", "--emulated-version=1.34",
+        kubeconfig = self.kubeconfig if component == "scheduler" else self.manager_kubeconfig
+        client = [f"--kubeconfig={kubeconfig}", "--leader-elect=false", "--secure-port=0", "--emulated-version=1.34",
                   "--kube-api-qps=2000", "--kube-api-burst=2000"]
         if component == "scheduler":
             return client

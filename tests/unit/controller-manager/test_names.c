@@ -1,6 +1,8 @@
-/* Which controllers run, by --controllers. */
+/* Which controllers run, by --controllers, and as whom. */
 #include <check.h>
 #include "common/base/mem.h"
+#include "controller-manager/controllers.h"
+#include "controller-manager/framework/accounts.h"
 #include "controller-manager/framework/names.h"
 #include "tests/unit/suite.h"
 
@@ -37,6 +39,22 @@ START_TEST(lists_choose)
 }
 END_TEST
 
+START_TEST(every_controller_has_an_account)
+{
+    cleanup_buf struct buf without = {0};
+    struct kube_client *manager =
+        kube_client_new(&(struct kube_client_config){.server = "http://127.0.0.1:1"}, NULL);
+    for (const struct controller_type *const *type = all_controllers; *type; type++) {
+        struct kube_client *own = account_client_new(manager, *type);
+        if (!own)
+            buf_printf(&without, "%s ", (*type)->name);
+        kube_client_free(own);
+    }
+    kube_client_free(manager);
+    ck_assert_str_eq(buf_str(&without), "serviceaccount-token-controller "); /* as in Kubernetes */
+}
+END_TEST
+
 START_TEST(names_are_checked)
 {
     ck_assert(controller_names_are_known(NULL, NULL));
@@ -53,6 +71,7 @@ int main(void)
     TCase *t = tcase_create("names");
     tcase_add_test(t, lists_choose);
     tcase_add_test(t, names_are_checked);
+    tcase_add_test(t, every_controller_has_an_account);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

@@ -78,7 +78,7 @@ START_TEST(a_failed_request_or_a_lagging_cache_deletes_no_volume)
 {
     static const char *const failing[] = {"GET /api/v1/namespaces/x/persistentvolumeclaims/a",
                                           "PUT /api/v1/persistentvolumes/v/status",
-                                          "GET /api/v1/nodes/up", NULL};
+                                          "GET /api/v1/nodes$", NULL};
     struct cluster *c = cluster_new();
     add_node(c, "up", "True", "");
     cluster_start(c, BINDER, NULL);

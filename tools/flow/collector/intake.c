@@ -4,6 +4,7 @@
  * the same component sent both, whatever traceparent header a user makes up. */
 #include "tools/flow/collector/intake.h"
 #include <gnutls/crypto.h>
+#include "common/api/controller_accounts.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
@@ -75,7 +76,7 @@ static const char *component_of(const char *user)
         const char *user, *component;
     } known[] = {
         {"system:kube-scheduler", "scheduler"},
-        {"system:kube-controller-manager", "controller-manager"},
+        {CONTROLLER_MANAGER_USER, "controller-manager"},
         {"system:kube-proxy", "kube-proxy"},
         {"system:serviceaccount:kube-system:kube-proxy", "kube-proxy"},
         {"system:serviceaccount:kube-system:kindnet", "kube-proxy"},
@@ -93,12 +94,7 @@ static const char *component_of(const char *user)
 /* With --use-service-account-credentials, each controller writes as a ServiceAccount of its own. */
 static const char *author_of(const char *user)
 {
-    const char *account = text_after(user, "system:serviceaccount:kube-system:");
-    const char *last_word = account ? strrchr(account, '-') : NULL;
-    return last_word && one_of(last_word + 1,
-                               "controller,collector,binder,autoscaler,publisher,signer,cleaner")
-               ? "system:kube-controller-manager"
-               : user;
+    return user_is_controller(user) ? CONTROLLER_MANAGER_USER : user;
 }
 
 static const char *extra_of(const cJSON *caller, const char *key)

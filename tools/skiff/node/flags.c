@@ -197,6 +197,7 @@ void flags_of_controller_manager(const struct machine *machine, cJSON *flags)
     set_leader_election(flags, machine, "controllerManager.extraArgs");
     set(flags, "controllers",
         "*,bootstrap-signer-controller,token-cleaner-controller," WORKER_CONTROLLERS);
+    set(flags, "use-service-account-credentials", "true");
     set(flags, "root-ca-file", CA_FILE);
     set(flags, "cluster-signing-cert-file", CA_FILE);
     set(flags, "cluster-signing-key-file", PKI_DIR "/ca.key");

@@ -71,7 +71,8 @@ bool plane_start_controller_manager(struct temporary_plane *plane, const char *e
     return plane_start_program(
         plane,
         PROGRAM("controller-manager", CONTROLLER_FLAGS(plane), controllers.data,
-                "--allocate-node-cidrs=false", "--load-balancer-ip-range", load_balancers, root_ca,
+                "--use-service-account-credentials", "--allocate-node-cidrs=false",
+                "--load-balancer-ip-range", load_balancers, root_ca,
                 "--cluster-signing-cert-file=ca.crt", "--cluster-signing-key-file=ca.key"),
         err);
 }
