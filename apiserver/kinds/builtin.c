@@ -1,6 +1,7 @@
 #include "apiserver/kinds/builtin.h"
 #include "apiserver/kinds/availability.h"
 #include "apiserver/kinds/dra.h"
+#include "apiserver/kinds/pod_view.h"
 
 #define REGISTER(list)                                                                             \
     extern struct resource *const kinds_##list[];                                                  \
@@ -43,6 +44,7 @@ void kinds_register(void)
     REGISTER(resource);
     REGISTER(device_taint_rule);
     REGISTER(core_component_status);
+    pod_view_register();
 }
 
 void kinds_register_metrics(void)

@@ -526,6 +526,9 @@ static void *list_and_watch(void *arg)
         bool ok = !listing ? watch(i, &err) : i->optional ? list_when_served(i, &err) : list(i, &err);
         if (stopped(i))
             break;
+        const char *fallback = served_fallback_version(i->api_version);
+        if (fallback && err && (err->code == 403 || err->code == 404))
+            i->used_version = i->used_version == fallback ? i->api_version : fallback;
         if (i->optional && err && err->code == 404) { /* of a watch */
             i->must_list = i->list_consistent = true;
             pause_ms(i, UNSERVED_MIN_MS);

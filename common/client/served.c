@@ -21,6 +21,11 @@ const char *served_beta_version(const char *api_version, const char *resource)
     return NULL;
 }
 
+const char *served_fallback_version(const char *api_version)
+{
+    return same_text(api_version, "networking.skiff.dev/v1") ? "v1" : NULL; /* api/pod_view.h */
+}
+
 bool served_is_missing(struct kube_client *client, const char *api_version, const char *resource,
                        const struct error *failure)
 {

@@ -5,6 +5,7 @@
 #include "kube-proxy/policy/enforcer.h"
 #include <pthread.h>
 #include <string.h>
+#include "common/api/pod_view.h"
 #include "common/program/component.h"
 #include "common/client/informer.h"
 #include "common/json/json.h"
@@ -76,12 +77,8 @@ static void on_namespace(void *userdata, enum informer_event event, const struct
     mark(userdata, NAMESPACE, now ? now->key : old->key);
 }
 
-/* --- what is kept of a pod --- */
+/* --- the informers --- */
 
-static const char pod_fields[] =
-    "metadata.labels metadata.deletionTimestamp spec.nodeName spec.hostNetwork "
-    "spec.containers.ports spec.containers.restartPolicy spec.initContainers.ports "
-    "spec.initContainers.restartPolicy metadata.uid status.phase status.podIP status.podIPs";
 static const char all_but_annotations[] = "* -metadata.annotations";
 
 static void start_informer(struct enforcer *e, enum kind kind, const char *api_version,
@@ -100,8 +97,10 @@ static void start_informer(struct enforcer *e, enum kind kind, const char *api_v
 static bool watch_pods(struct enforcer *e)
 {
     start_informer(e, NAMESPACE, "v1", "namespaces", on_namespace, "metadata.labels");
-    const struct informer_options pods = {
-        .client = e->client, .api_version = "v1", .resource = "pods", .fields = pod_fields};
+    const struct informer_options pods = {.client = e->client,
+                                          .api_version = POD_VIEW_API_VERSION,
+                                          .resource = "pods",
+                                          .fields = POD_VIEW_FIELDS};
     e->pod_feed = object_feed_new(&pods, on_pod, e);
     pthread_mutex_lock(&e->lock);
     e->informers[POD] = object_feed_informer(e->pod_feed);

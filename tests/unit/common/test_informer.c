@@ -1,4 +1,5 @@
 #include <check.h>
+#include "common/api/pod_view.h"
 #include "common/client/informer.h"
 #include "common/client/object_feed.h"
 #include "tests/unit/common/fake_api.h"
@@ -449,6 +450,37 @@ START_TEST(passes_text_to_a_sink)
 }
 END_TEST
 
+static void refuse_next_request(struct fake_api *a)
+{
+    pthread_mutex_lock(&a->lock);
+    a->fail_requests = 1;
+    a->fail_code = 403;
+    pthread_mutex_unlock(&a->lock);
+}
+
+/* As during an upgrade: first the view is refused, and later whole pods are. */
+START_TEST(alternates_between_the_view_of_pods_and_whole_pods)
+{
+    struct fake_api *a = fake_api_new();
+    struct kube_client *c = fake_client(a);
+    fake_add(a, "v1/pods", POD("x", "whole"));
+    refuse_next_request(a);
+    struct informer *i = informer_new(&(struct informer_options){
+        .client = c, .api_version = POD_VIEW_API_VERSION, .resource = "pods"});
+    informer_start(i);
+    ck_assert(informer_wait_synced(i));
+    ck_assert_uint_eq(informer_count_by_index(i, "namespace", "x"), 1);
+    fake_eventually(fake_counter(a, &a->watches) == 1);
+    refuse_next_request(a);
+    fake_break_watches(a);
+    fake_add(a, POD_VIEW_API_VERSION "/pods", POD("y", "viewed"));
+    fake_eventually(informer_count_by_index(i, "namespace", "y") == 1);
+    informer_free(i);
+    kube_client_free(c);
+    fake_api_free(a);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("informer");
@@ -468,6 +500,7 @@ int main(void)
     tcase_add_test(t, many_objects);
     tcase_add_test(t, keeps_chosen_fields);
     tcase_add_test(t, passes_text_to_a_sink);
+    tcase_add_test(t, alternates_between_the_view_of_pods_and_whole_pods);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

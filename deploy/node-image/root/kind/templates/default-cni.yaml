@@ -9,6 +9,7 @@ metadata: {name: kindnet}
 rules:
   - {apiGroups: [""], resources: [nodes, pods, namespaces], verbs: [get, list, watch]}
   - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [get, list, watch]}
+  - {apiGroups: [networking.skiff.dev], resources: [pods], verbs: [list, watch]}
   - {nonResourceURLs: [/flow/v1/traces], verbs: [post]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
