@@ -2,6 +2,7 @@
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#default-roles-and-role-bindings
  * Those of the controllers are in policy_controllers.c. */
 #include "apiserver/auth/rbac.h"
+#include "common/api/pod_view.h"
 
 RULES(cluster_admin) = {
     RULE("*", "*", "*"),
@@ -135,7 +136,6 @@ RULES(kube_controller_manager) = {
     EVENTS,
     RULE("create", "coordination.k8s.io", "leases"),
     NAMED("get,list,update,watch", "coordination.k8s.io", "leases", "kube-controller-manager"),
-    RULE("create", "coordination.k8s.io", "leasecandidates"),
     RULE("create", "", "secrets,serviceaccounts"),
     RULE("delete", "", "secrets"),
     RULE("get", "", "configmaps,namespaces,secrets,serviceaccounts"),
@@ -154,15 +154,16 @@ RULES(node_proxier) = {
     RULE("list,watch", "networking.k8s.io", "servicecidrs"),
     RULES_END,
 };
-/* kube-proxy enforces NetworkPolicies too; in Kubernetes that is a role of the network plugin's own. */
 /* A kubelet holds a new pod back until the policies that exist apply to it. */
 RULES(list_network_policies) = {
     RULE("list", "networking.k8s.io", "networkpolicies"),
     RULES_END,
 };
 
+/* kube-proxy enforces NetworkPolicies too; in Kubernetes that is a role of the network plugin's own. */
 RULES(network_policy) = {
-    RULE("list,watch", "", "namespaces,pods"),
+    RULE("list,watch", "", "namespaces"),
+    RULE("list,watch", POD_VIEW_GROUP, "pods"),
     RULE("list,watch", "networking.k8s.io", "networkpolicies"),
     RULES_END,
 };
@@ -177,7 +178,7 @@ RULES(node) = {
     RULE(READ, "", "services"),
     RULE("create,get,list,watch", "", "nodes"),
     RULE("patch,update", "", "nodes/status"),
-    RULE("delete,patch,update", "", "nodes"),
+    RULE("patch,update", "", "nodes"),
     EVENTS,
     RULE(READ, "", "pods"),
     RULE("create,delete", "", "pods"),
@@ -229,7 +230,6 @@ RULES(auth_delegator) = {
 };
 RULES(kube_aggregator) = {
     RULE(READ, "", "endpoints,services"),
-    RULE(READ, "discovery.k8s.io", "endpointslices"),
     RULES_END,
 };
 RULES(heapster) = {
@@ -391,15 +391,12 @@ const struct rbac_binding_text policy_bindings[] = {
      .ns = "kube-system"},
     {.name = "system:controller:bootstrap-signer",
      .account = "bootstrap-signer",
-     .user = "system:kube-controller-manager",
      .ns = "kube-system"},
     {.name = "system:controller:token-cleaner",
      .account = "token-cleaner",
-     .user = "system:kube-controller-manager",
      .ns = "kube-system"},
     {.name = "system:controller:bootstrap-signer",
      .account = "bootstrap-signer",
-     .user = "system:kube-controller-manager",
      .ns = "kube-public"},
     {0},
 };

@@ -14,7 +14,7 @@ RULES(attachdetach) = {
     RULE("list,watch", "", "pods"),
     EVENTS,
     RULE(READ, "storage.k8s.io", "csidrivers,csinodes"),
-    RULE("create,delete,get,list,patch,watch", "storage.k8s.io", "volumeattachments"),
+    RULE("create,delete,get,list,watch", "storage.k8s.io", "volumeattachments"),
     RULES_END,
 };
 RULES(cronjob) = {
@@ -51,7 +51,6 @@ RULES(disruption) = {
     RULE("update", "policy", "poddisruptionbudgets/status"),
     RULE("patch,update", "", "pods/status"),
     RULE("get", "*", "*/scale"),
-    RULE(READ, "", "pods"),
     EVENTS,
     RULES_END,
 };
@@ -66,7 +65,6 @@ RULES(endpointslice) = {
     RULE(READ, "", "nodes,pods,services"),
     RULE("update", "", "services/finalizers"),
     RULE("create,delete,get,list,update,watch", "discovery.k8s.io", "endpointslices"),
-    RULE("create", "discovery.k8s.io", "endpointslices/restricted"),
     EVENTS,
     RULES_END,
 };
@@ -75,7 +73,6 @@ RULES(endpointslicemirroring) = {
     RULE("update", "", "services/finalizers"),
     RULE("update", "", "endpoints/finalizers"),
     RULE("create,delete,get,list,update,watch", "discovery.k8s.io", "endpointslices"),
-    RULE("create", "discovery.k8s.io", "endpointslices/restricted"),
     EVENTS,
     RULES_END,
 };
@@ -139,9 +136,8 @@ RULES(persistent_volume_binder) = {
     RULE("update", "", "persistentvolumeclaims/status"),
     RULE("create,delete,get,list,watch", "", "pods"),
     RULE(READ, "storage.k8s.io", "storageclasses"),
-    RULE("create,delete,get,update", "", "endpoints,services"),
-    RULE("get,list", "", "secrets"),
-    RULE(READ, "", "nodes"),
+    RULE("get", "", "services"),
+    RULE("list,watch", "", "nodes"),
     EVENTS,
     RULE("watch", "", "events"),
     RULES_END,
@@ -149,7 +145,7 @@ RULES(persistent_volume_binder) = {
 RULES(pod_garbage_collector) = {
     RULE("delete,list,watch", "", "pods"),
     RULE(READ, "", "nodes"),
-    RULE("patch,update", "", "pods/status"),
+    RULE("patch", "", "pods/status"),
     RULES_END,
 };
 RULES(pv_protection) = {
@@ -226,8 +222,8 @@ RULES(service_cidrs) = {
 };
 /* In Kubernetes the apiserver itself repairs them. */
 RULES(service_ips) = {
-    RULE("create,delete,get,list,watch", "networking.k8s.io", "ipaddresses"),
-    RULE(READ, "", "services"),
+    RULE("create,delete,get", "networking.k8s.io", "ipaddresses"),
+    RULE("get", "", "services"),
     EVENTS,
     RULES_END,
 };
@@ -237,7 +233,7 @@ RULES(statefulset) = {
     RULE("update", "apps", "statefulsets/finalizers,statefulsets/status"),
     RULE("create,delete,get,patch,update", "", "pods"),
     RULE("create,delete,get,list,patch,update,watch", "apps", "controllerrevisions"),
-    RULE("create,delete,get,list,patch,update,watch", "", "persistentvolumeclaims"),
+    RULE("create,delete,get,list,update,watch", "", "persistentvolumeclaims"),
     EVENTS,
     RULE("update", "", "pods/finalizers"),
     RULES_END,
@@ -268,9 +264,8 @@ RULES(resource_claim) = {
 };
 RULES(storage_version_migrator) = {
     RULE("list,patch", "*", "*"),
-    RULE("get", "storagemigration.k8s.io", "storageversionmigrations"),
     RULE("get", "apiextensions.k8s.io", "customresourcedefinitions"),
-    RULE("update", "apiextensions.k8s.io", "customresourcedefinitions/status"),
+    RULE("update", "storagemigration.k8s.io", "storageversionmigrations/status"),
     RULES_END,
 };
 RULES(vac_protection) = {
@@ -317,8 +312,9 @@ RULES(certificate) = {
 };
 /* Kubernetes has no such controller. */
 RULES(node_certificate_approver) = {
-    RULE(READ, "certificates.k8s.io", "certificatesigningrequests"),
     RULE("update", "certificates.k8s.io", "certificatesigningrequests/approval"),
+    NAMED("approve", "certificates.k8s.io", "signers",
+          "kubernetes.io/kube-apiserver-client-kubelet"),
     NAMED("approve", "certificates.k8s.io", "signers",
           "kubernetes.io/kube-apiserver-client,kubernetes.io/kubelet-serving"),
     EVENTS,
@@ -340,6 +336,7 @@ const struct rbac_role_text policy_controllers[] = {
     {.name = "expand-controller", .rules = expand},
     {.name = "generic-garbage-collector", .rules = garbage_collector},
     {.name = "horizontal-pod-autoscaler", .rules = horizontal_pod_autoscaler},
+    {.name = "ipallocator-repair-controller", .rules = service_ips},
     {.name = "job-controller", .rules = job},
     {.name = "legacy-service-account-token-cleaner", .rules = legacy_token_cleaner},
     {.name = "namespace-controller", .rules = namespace},
@@ -362,7 +359,6 @@ const struct rbac_role_text policy_controllers[] = {
     {.name = "service-account-controller", .rules = service_account},
     {.name = "service-cidrs-controller", .rules = service_cidrs},
     {.name = "service-controller", .rules = service},
-    {.name = "service-ip-controller", .rules = service_ips},
     {.name = "statefulset-controller", .rules = statefulset},
     {.name = "storage-version-migrator-controller", .rules = storage_version_migrator},
     {.name = "ttl-after-finished-controller", .rules = ttl_after_finished},

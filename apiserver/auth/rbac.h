@@ -39,8 +39,7 @@ struct rbac_binding_text {
 };
 extern const struct rbac_role_text policy_roles[];       /* ended by a NULL name */
 extern const struct rbac_binding_text policy_bindings[]; /* ended by a NULL name */
-/* One role "system:controller:<name>" for each controller, bound to its account and to the
- * controller-manager's own identity. */
+/* One role "system:controller:<name>" for each controller, bound to its account. */
 extern const struct rbac_role_text policy_controllers[]; /* names without that prefix */
 
 #define RULE(verbs, groups, resources)                                                             \

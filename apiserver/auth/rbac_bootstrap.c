@@ -4,7 +4,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <string.h>
-#include "apiserver/auth/rbac.h"
+#include "apiserver/auth/rbac_bootstrap.h"
 #include "apiserver/object/metadata.h"
 #include "apiserver/storage/cacher.h"
 #include "common/json/json.h"
@@ -49,6 +49,17 @@ static void add_list(cJSON *rule, const char *name, const char *text, bool empty
     }
 }
 
+cJSON *rbac_rule_object(const struct rbac_rule_text *t)
+{
+    cJSON *rule = cJSON_CreateObject();
+    add_list(rule, "verbs", t->verbs, false);
+    add_list(rule, "apiGroups", t->groups, *t->resources != 0);
+    add_list(rule, "resources", t->resources, false);
+    add_list(rule, "resourceNames", t->names, false);
+    add_list(rule, "nonResourceURLs", t->urls, false);
+    return rule;
+}
+
 static cJSON *role_object(const struct rbac_role_text *r, const char *prefix)
 {
     cleanup_free char *name = mem_printf("%s%s", prefix, r->name);
@@ -70,13 +81,7 @@ static cJSON *role_object(const struct rbac_role_text *r, const char *prefix)
     for (const struct rbac_rule_text *t = r->rules; t->verbs; t++) {
         if (!feature_enabled(t->gate) || emulated_minor() < t->since)
             continue;
-        cJSON *rule = cJSON_CreateObject();
-        add_list(rule, "verbs", t->verbs, false);
-        add_list(rule, "apiGroups", t->groups, *t->resources != 0);
-        add_list(rule, "resources", t->resources, false);
-        add_list(rule, "resourceNames", t->names, false);
-        add_list(rule, "nonResourceURLs", t->urls, false);
-        cJSON_AddItemToArray(rules, rule);
+        cJSON_AddItemToArray(rules, rbac_rule_object(t));
     }
     return o;
 }
@@ -132,8 +137,6 @@ void rbac_policy_objects(void (*fn)(void *ctx, cJSON *object_taken), void *ctx)
         cleanup_free char *name = mem_printf(CONTROLLER_PREFIX "%s", r->name);
         cJSON *o = binding_object(NULL, name, name);
         add_subject(o, "ServiceAccount", r->name);
-        /* Without --use-service-account-credentials, all controllers have this identity. */
-        add_subject(o, "User", "system:kube-controller-manager");
         fn(ctx, o);
     }
 }
@@ -217,6 +220,17 @@ static bool add_missing_members(cJSON *object, const cJSON *wanted, const char *
     return changed;
 }
 
+bool rbac_is_reconciled(const cJSON *object)
+{
+    const char *autoupdate = json_map_str(json_path(object, "metadata.annotations"), AUTOUPDATE);
+    return !autoupdate || strcmp(autoupdate, "false") != 0;
+}
+
+void rbac_add_missing_rules(cJSON *role, const cJSON *wanted)
+{
+    add_missing(role, wanted, "rules", rule_covered);
+}
+
 /* NULL: as it is, it is good. */
 static cJSON *add_missing_defaults(void *userdata, cJSON *current, const struct stored *stored,
                                    struct error **err)
@@ -224,8 +238,7 @@ static cJSON *add_missing_defaults(void *userdata, cJSON *current, const struct 
     (void)stored;
     (void)err;
     const cJSON *wanted = userdata;
-    const char *autoupdate = json_map_str(json_path(current, "metadata.annotations"), AUTOUPDATE);
-    if (autoupdate && !strcmp(autoupdate, "false"))
+    if (!rbac_is_reconciled(current))
         return NULL;
     cJSON *object = json_dup(current);
     bool changed = add_missing_members(object, wanted, "metadata.labels");

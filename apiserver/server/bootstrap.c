@@ -10,6 +10,7 @@
 #include <time.h>
 #include "apiserver/admission/admission.h"
 #include "apiserver/auth/rbac.h"
+#include "apiserver/auth/rbac_surplus.h"
 #include "apiserver/auth/token.h"
 #include "apiserver/kinds/core/cidr.h"
 #include "apiserver/kinds/core/services.h"
@@ -317,8 +318,10 @@ static bool retry_until_done(bool (*what)(struct error **err))
 static void *keep_bootstrap_objects(void *arg)
 {
     (void)arg;
-    while (retry_until_done(sync_bootstrap_objects))
+    while (retry_until_done(sync_bootstrap_objects)) {
         time_sleep_ms(RENEW_MS);
+        rbac_remove_surplus(self.storage, self.config->endpoint_address);
+    }
     return NULL;
 }
 
@@ -333,5 +336,6 @@ bool bootstrap_start(const struct api_config *config, struct storage *storage, s
             return true;
     }
     publish_endpoints(NULL); /* a test may read them at once; the thread retries */
+    rbac_remove_surplus(storage, config->endpoint_address);
     return thread_start_detached(keep_bootstrap_objects, NULL, err);
 }

@@ -148,19 +148,18 @@ START_TEST(test_scheduler)
 }
 END_TEST
 
-#define MANAGER "system:kube-controller-manager", AUTHENTICATED
+#define MANAGER      "system:kube-controller-manager", AUTHENTICATED
+#define REPLICA_SETS "system:serviceaccount:kube-system:replicaset-controller", AUTHENTICATED
 
 START_TEST(test_controller_manager)
 {
-    ck_assert(may(MANAGER, "create", "apps", "replicasets", "", "default", ""));
-    ck_assert(may(MANAGER, "update", "apps", "deployments", "status", "default", "web"));
-    ck_assert(may(MANAGER, "create", "", "pods", "", "default", ""));
-    ck_assert(may(MANAGER, "update", "", "namespaces", "finalize", "", "x"));
-    ck_assert(may(MANAGER, "deletecollection", "example.com", "things", "", "x", ""));
     ck_assert(may(MANAGER, "watch", "example.com", "things", "", "", ""));
     ck_assert(may(MANAGER, "create", "", "serviceaccounts", "", "x", ""));
-    ck_assert(may(MANAGER, "update", "", "endpoints", "", "x", "web"));
-    ck_assert(may(MANAGER, "patch", "", "nodes", "", "", "n1"));
+    ck_assert(may(MANAGER, "create", "", "serviceaccounts", "token", "kube-system", "a"));
+    ck_assert(may(REPLICA_SETS, "create", "", "pods", "", "default", ""));
+    ck_assert(!may(REPLICA_SETS, "patch", "", "nodes", "", "", "n1"));
+    ck_assert(!may(MANAGER, "create", "", "pods", "", "default", ""));
+    ck_assert(!may(MANAGER, "deletecollection", "example.com", "things", "", "x", ""));
     ck_assert(!may(MANAGER, "create", "", "pods", "exec", "x", "web"));
     ck_assert(!may(MANAGER, "create", "", "nodes", "", "", ""));
     ck_assert(!may(MANAGER, "impersonate", "", "users", "", "", "jane"));
@@ -176,7 +175,8 @@ START_TEST(test_proxy)
     ck_assert(!may("system:kube-proxy", AUTHENTICATED, "update", "", "services", "", "x", "web"));
     ck_assert(may("system:kube-proxy", AUTHENTICATED, "list", "networking.k8s.io", "networkpolicies",
                   "", "", ""));
-    ck_assert(may("system:kube-proxy", AUTHENTICATED, "watch", "", "pods", "", "", "")); /* for these */
+    ck_assert(may("system:kube-proxy", AUTHENTICATED, "watch", "networking.skiff.dev", "pods", "", "", ""));
+    ck_assert(!may("system:kube-proxy", AUTHENTICATED, "watch", "", "pods", "", "", ""));
     ck_assert(!may("system:kube-proxy", AUTHENTICATED, "list", "", "secrets", "", "", ""));
 }
 END_TEST

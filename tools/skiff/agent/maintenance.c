@@ -11,6 +11,7 @@
 #include "common/program/component.h"
 #include "common/base/mem.h"
 #include "tools/skiff/agent/beacon.h"
+#include "tools/skiff/agent/release_mark.h"
 #include "tools/skiff/agent/tasks.h"
 #include "tools/skiff/agent/version_watch.h"
 #include "tools/skiff/agent/worker.h"
@@ -147,6 +148,8 @@ static void run_pass(struct buf *problems)
     if (is_connected)
         runtime_classes_sync(&machine, &err);
     agent_note_problem(problems, "publish the runtimes", &err);
+    if (is_connected)
+        release_mark_node(&machine);
 }
 
 static void wait_for_change(int inotify, int timeout_ms)
