@@ -32,6 +32,7 @@ enum { REPLICAS_MAX = 2 };
     __asm__(".pushsection .rodata\n" #name ": .incbin \"" path "\"\n.byte 0\n.popsection");        \
     extern const char name[] __attribute__((visibility("hidden")))
 EMBED(bootstrap_manifest, "deploy/addons/bootstrap.yaml");
+EMBED(admins_manifest, "deploy/addons/cluster-admins.yaml");
 EMBED(dns_manifest, "deploy/addons/dns.yaml");
 EMBED(flow_manifest, "deploy/addons/flow.yaml");
 EMBED(ingress_manifest, "deploy/addons/ingress-nginx.yaml");
@@ -155,6 +156,22 @@ static bool adopt_earlier_objects(const struct machine *machine, struct kube_cli
             return false;
     }
     return offline_dns_adopt(client, err);
+}
+
+bool addons_bind_cluster_admins(const struct machine *machine, struct error **err)
+{
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    cleanup_json cJSON *objects = client ? manifests_parse(admins_manifest, err) : NULL;
+    if (!objects)
+        return false;
+    /* One that exists may have further subjects, and stays as it is. */
+    struct error *failure = NULL;
+    cleanup_json cJSON *created =
+        api_request_retrying(client, "POST", objects->child, &failure,
+                             "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings");
+    bool exists = created || error_is(failure, "AlreadyExists");
+    error_move(exists ? NULL : err, failure);
+    return exists;
 }
 
 bool addons_apply_bootstrap(const struct machine *machine, struct kube_client *client,

@@ -2,6 +2,8 @@
 #pragma once
 #include "tools/skiff/cluster/removal.h"
 
+/* Creates the binding that the apiserver's certificate for kubelets needs, unless it exists. */
+bool addons_bind_cluster_admins(const struct machine *machine, struct error **err);
 /* Applies cluster-info, the cluster's settings and the roles of bootstrap tokens. */
 bool addons_apply_bootstrap(const struct machine *machine, struct kube_client *client,
                             struct error **err);

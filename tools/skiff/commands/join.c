@@ -9,6 +9,7 @@
 #include "common/tls/x509.h"
 #include "tools/skiff/base/console.h"
 #include "tools/skiff/base/files.h"
+#include "tools/skiff/cluster/addons.h"
 #include "tools/skiff/cluster/discovery.h"
 #include "tools/skiff/cluster/nat_detection.h"
 #include "tools/skiff/cluster/pod_paths.h"
@@ -124,6 +125,14 @@ static bool become_member(struct machine *machine, struct error **err)
 }
 static const struct step step_become_member = {"Join the store", become_member, machine_runs_store};
 
+/* A cluster that an earlier release has set up lacks the binding. */
+static bool bind_cluster_admins(struct machine *machine, struct error **err)
+{
+    return addons_bind_cluster_admins(machine, err);
+}
+static const struct step step_bind_cluster_admins = {NULL, bind_cluster_admins,
+                                                     machine_is_control_plane};
+
 static bool kubelet_has_registered(void *machine, struct error **err)
 {
     cleanup_api struct kube_client *client =
@@ -213,9 +222,9 @@ static bool prepare_and_join(const struct invocation *invocation, struct error *
            machine_address(&machine));
     if (!steps_run(STEPS(&step_write_credentials, &step_sign_certificates, &step_stop_pods,
                          &step_install_services, &step_become_member, &step_begin_runtime,
-                         &step_start_control_plane, &step_start_containerd,
-                         &step_import_addon_images, &step_bootstrap_kubelet, &step_start_node,
-                         &step_wait_for_node, &step_finish, &step_test_paths),
+                         &step_start_control_plane, &step_bind_cluster_admins,
+                         &step_start_containerd, &step_import_addon_images, &step_bootstrap_kubelet,
+                         &step_start_node, &step_wait_for_node, &step_finish, &step_test_paths),
                    &machine, invocation, err))
         return false;
     if (invocation_has(invocation, "dry-run"))

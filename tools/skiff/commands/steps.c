@@ -212,7 +212,12 @@ static bool retry_briefly(bool (*attempt)(void *machine, struct error **err),
 /* The store may be electing a leader, or the apiserver may not have made its namespaces yet. */
 static bool try_bootstrap_objects(void *machine, struct error **err)
 {
-    if (!revocation_replace_own(machine, err))
+    /* Reading the revocations needs the binding. Creating that needs the administrator's
+     * certificate, which may be revoked, so it is tried before and after. */
+    bool is_bound = addons_bind_cluster_admins(machine, NULL);
+    if (!revocation_replace_own(machine, err) ||
+        !(is_bound || addons_bind_cluster_admins(machine, err)) ||
+        !certificates_leave_admin_group(machine, err))
         return false;
     cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
     return client && addons_apply_bootstrap(machine, client, err);

@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/tls/pem.h"
+#include "common/tls/subject.h"
 #include "common/tls/x509.h"
 #include "tools/skiff/base/files.h"
 #include "tools/skiff/base/network.h"
@@ -19,6 +20,7 @@
 #define CA_SECONDS         (10 * YEAR_SECONDS)
 #define CA_RENEWAL_SECONDS (3 * YEAR_SECONDS)
 #define NODE_USER          "system:node:"
+#define KUBELET_CLIENT     "apiserver-kubelet-client"
 
 static const char *const cas[] = {"ca", "etcd-ca", "front-proxy-ca"};
 static const char *const shared_files[] = {
@@ -41,7 +43,7 @@ static const struct leaf {
      machine_runs_store, NULL},
     {"front-proxy-client", "front-proxy-ca", "front-proxy-client", NULL, X509_CLIENT, NO_NAMES,
      NULL, NULL},
-    {"apiserver-kubelet-client", "ca", "kube-apiserver-kubelet-client", ADMIN_GROUP, X509_CLIENT,
+    {KUBELET_CLIENT, "ca", "kube-apiserver-kubelet-client", "kubeadm:cluster-admins", X509_CLIENT,
      NO_NAMES, NULL, NULL},
     {"scheduler", "ca", "system:kube-scheduler", NULL, X509_CLIENT, NO_NAMES, NULL,
      CONFIG_DIR "/scheduler.conf"},
@@ -356,6 +358,31 @@ bool certificates_drop_names(const cJSON *former, const struct machine *machine,
         if (!json_has_str(wanted, name->valuestring))
             return ensure_leaf(machine, &leaves[ARRAY_LEN(leaves) - 1], true, err);
     return true;
+}
+
+static bool is_in_admin_group(const char *certificate)
+{
+    const gnutls_datum_t text = {(unsigned char *)certificate, (unsigned)strlen(certificate)};
+    gnutls_x509_crt_t parsed;
+    if (gnutls_x509_crt_init(&parsed) < 0)
+        return false;
+    cleanup_free char *group = gnutls_x509_crt_import(parsed, &text, GNUTLS_X509_FMT_PEM) >= 0
+                                   ? subject_organization(parsed, 0)
+                                   : NULL;
+    gnutls_x509_crt_deinit(parsed);
+    return group && strcmp(group, ADMIN_GROUP) == 0;
+}
+
+bool certificates_leave_admin_group(const struct machine *machine, struct error **err)
+{
+    const char *path = PKI_DIR "/" KUBELET_CLIENT ".crt";
+    cleanup_free char *certificate = file_text(path);
+    cleanup_free char *ca = file_text(CA_FILE);
+    if (!certificate || !is_in_admin_group(certificate) || is_users(path, certificate, ca))
+        return true;
+    /* With its key, the old certificate would stay usable. A new key gets a new certificate. */
+    return tree_remove(PKI_DIR "/" KUBELET_CLIENT ".key", NULL, err) &&
+           certificates_ensure(machine, false, err);
 }
 
 cJSON *certificates_list(const struct machine *machine)

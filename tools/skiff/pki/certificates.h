@@ -17,6 +17,9 @@ bool certificates_write_shared(const cJSON *files, struct error **err);
 /* Signs every certificate that is missing, near its expiry or lacks a name, or all of them, and
  * writes the kubeconfigs. Keys are kept, so a running program never sees half of a pair. */
 bool certificates_ensure(const struct machine *machine, bool renew_all, struct error **err);
+/* Replaces the apiserver's certificate for kubelets, and its key, if an earlier release put it into
+ * ADMIN_GROUP. The cluster must have the binding kubeadm:cluster-admins by then. */
+bool certificates_leave_admin_group(const struct machine *machine, struct error **err);
 /* Whether less than a third of the configured validity is left at the time `now`. */
 bool certificates_is_due(const struct machine *machine, const char *certificate, int64_t now);
 /* Signs a client certificate with the cluster's CA. The caller frees it. */
