@@ -109,4 +109,14 @@ k create clusterrolebinding e2e-csr --clusterrole=e2e-csr --user=eve >/dev/null
 refused() { fails_with Forbidden k "$@"; }
 comes_to "to approve takes a right for the signer" "user not permitted to approve requests with signerName \"$KUBELET\"" refused certificate approve e2e-node --as=eve
 comes_to "and so does to sign" 'user not permitted to sign requests with signerName' refused patch csr e2e-denied --as=eve --subresource=status --type=merge --patch-file="$WORK/status.json"
+
+beyond_kubeadm() {
+    local rights=tests/integration/access/privileges/rights.py
+    {
+        on cp-1 sh -c 'cd /etc/kubernetes/pki && tail -vn+1 *.crt'
+        echo '==> kubelet.crt <==' # the sandbox's control planes are not nodes
+        on worker-1 sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' /var/lib/kubelet/pki/kubelet-server-current.pem
+    } | python3 $rights certificates | python3 $rights compare certificate
+}
+check_empty "the machines' certificates grant what kubeadm's do, and what has a reason" beyond_kubeadm
 finish

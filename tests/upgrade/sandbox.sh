@@ -115,6 +115,13 @@ done
 check "make up can be repeated" make_up
 check "the user's containers have kept running" unchanged containers
 
+cannot() { fails_with '^no' k auth can-i "$@"; }
+check "the controller-manager's user loses the controllers' rights" eventually 20 cannot create pods --as=system:kube-controller-manager
+check "the volume binder cannot read Secrets" cannot get secrets --as=system:serviceaccount:kube-system:persistent-volume-binder
+check "kube-proxy loses the right to read whole pods" eventually 70 cannot list pods --as=system:kube-proxy
+check_output "the apiserver's certificate for kubelets has left system:masters" 'kubeadm:cluster-admins' \
+    deploy/host cp-1 openssl x509 -noout -subject -in /etc/kubernetes/pki/apiserver-kubelet-client.crt
+
 check "the DNS server's Deployment has kept its name" unchanged dns_deployments
 
 # --- life after the upgrade ---
