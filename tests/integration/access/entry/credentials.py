@@ -167,7 +167,7 @@ def annotations_of(what, *request, headers=None, **more):
 
     answer = ask(*request, headers={"Audit-ID": what, **(headers or {})}, **more)
     found = wait_for(events)[0]["annotations"]
-    return answer, {key.split("/")[1]: value for key, value in found.items() if key.startswith(("pod-security", "authentication"))}
+    return answer, {key.split("/")[1]: value for key, value in found.items() if key.startswith(("pod-security", "authentication", "k8s"))}
 
 
 def check_audit_annotations():
@@ -187,6 +187,7 @@ def check_audit_annotations():
         pod = {"metadata": {"name": "p"}, "spec": {**POD, **spec}}
         check(f"the audit event of {what}",
               annotations_of(what, f"/api/v1/namespaces/{namespace}/pods?dryRun=All", pod, headers=headers)[1], wanted)
+    check("the audit event of a deprecated API says so", annotations_of("deprecated", "/api/v1/endpoints")[1], {"deprecated": "true"})
     answer, found = annotations_of("issue", f"{ACCOUNTS}/default/token", {"spec": {}})
     extra = review(answer.body["status"]["token"])["user"]["extra"]
     check("the audit event of a TokenRequest names the token", [found.get("issued-credential-id")],
