@@ -51,6 +51,10 @@ check_equal "no path" 404 "$("${CURL[@]}" -o /dev/null -w '%{http_code}' "$(clie
 check_fails "without a client certificate" '^curl: \((35|52|55|56)\)' curl -sS --cacert "$DIR/ca.crt" -m $LONG "$(client 1)/v3/kv/range" -d '{"key":"YQ=="}'
 head -c 4000000 /dev/zero | tr '\0' A >"$DIR/big"
 check_equal "too large" "etcdserver: request is too large" "$(printf '{"key":"YQ==","value":"%s"}' "$(cat "$DIR/big")" | "${CURL[@]}" "$(client 1)/v3/kv/put" -d @- | jq -r .error)"
+put_zeros() { # bytes
+    printf '{"key":"YQ==","value":"%s"}' "$(head -c "$1" /dev/zero | base64 -w0)" | "${CURL[@]}" "$(client 1)/v3/kv/put" -d @-
+}
+check_output "a request just above 1.5 MiB is refused" 'request is too large' put_zeros $((1536 * 1024))
 
 # --- transactions ---
 create() { echo "{\"compare\":[{\"target\":\"CREATE\",\"key\":\"$(b64 "$1")\",\"create_revision\":\"0\"}],\"success\":[{\"request_put\":{\"key\":\"$(b64 "$1")\",\"value\":\"$(b64 "$2")\"}}],\"failure\":[{\"request_range\":{\"key\":\"$(b64 "$1")\"}}]}"; }

@@ -135,12 +135,24 @@ def check_request_limits():
     def tagged(length):
         return f"metadata: {{name: a}}\ndata: !{'t' * length} {{}}"
 
+    def copies(length):
+        steps = [{"op": "add", "path": "/x", "value": "x" * length}, *[{"op": "copy", "from": "/x", "path": "/y"}] * 4]
+        return json.dumps(steps + [{"op": "remove", "path": path} for path in ("/x", "/y")])
+
+    def repeated_owner(length):
+        return json.dumps({"metadata": {"ownerReferences": [{"uid": "a", "name": "x" * length}, *[{"uid": "a"}] * 4]}})
+
+    ask(MAPS, {"metadata": {"name": "owned", "ownerReferences": [{"apiVersion": "v1", "kind": "Pod", "name": "a", "uid": "a"}]}})
     dry, operation = MAPS + "?dryRun=All", {"op": "test", "path": "/kind", "value": "ConfigMap"}
     for what, below, above, status, words, request in [
             ("headers", 79 << 10, 81 << 10, 431, "", lambda n: ("GET", f"/version?{'x' * n}")),
             ("a body", 3 << 20, (3 << 20) + 1, 413, "3145728", lambda n: ("POST", dry, config_map(n))),
             ("a JSON patch", 10000, 10001, 413, "10000",
              lambda n: ("PATCH", f"{MAPS}/own", json.dumps([operation] * n), "application/json-patch+json")),
+            ("a JSON patch's copies", 767 << 10, 769 << 10, 422, "rejected",
+             lambda n: ("PATCH", f"{MAPS}/own", copies(n), "application/json-patch+json")),
+            ("repeated merges", 767 << 10, 769 << 10, 413, "repeats the merge keys",
+             lambda n: ("PATCH", f"{MAPS}/owned?dryRun=All", repeated_owner(n), "application/strategic-merge-patch+json")),
             ("a YAML tag", 1000, 1025, 400, "tag", lambda n: ("POST", dry, tagged(n), "application/yaml")),
             ("a ConfigMap's data", 1 << 20, (1 << 20) + 1, 422, "1048576", lambda n: ("POST", dry, config_map(data={"a": "x" * n}))),
             ("a Secret's data", (1 << 20) - 1, (1 << 20) + 1, 422, "1048576",

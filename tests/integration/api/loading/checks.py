@@ -126,6 +126,7 @@ def check_reads():
 
 def check_decisions():
     check_equal("a node is not refused its pod's Secret", 429, status(f"{CORE}/secrets/original", "node"))
+    check_equal("nor is it given another", 429, status(f"{CORE}/secrets/copy-3", "node"))
     check_equal("it can write its Lease", 201, ask("POST", "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases", named("node-1"), "node").status)
     request = {"spec": {"boundObjectRef": {"apiVersion": "v1", "kind": "Pod", "name": "copy-1"}}}
     token = ask("POST", f"{CORE}/serviceaccounts/default/token", request).body["status"]["token"]
