@@ -17,24 +17,6 @@
 #include "common/base/error.h"
 #include "common/http/httpd.h"
 
-/* What a request asks for (Kubernetes' RequestInfo). It is read once, and authorization, flow
- * control, audit, admission and the handler all take it from here. Strings are decoded, "" when
- * absent, and live as long as the api_request. */
-struct request_info {
-    enum request_route route;
-    bool is_resource;  /* below /api/v1/... or /apis/<group>/<version>/... with a resource */
-    bool in_namespace; /* below /namespaces/<ns>/, unlike a Namespace, whose `ns` is its name */
-    const char *path;  /* without the query */
-    const char *verb; /* get list watch create update patch delete deletecollection; else the method
-                         in lower case */
-    const char *prefix; /* "api" or "apis" */
-    const char *group, *version;
-    const char *ns, *resource, *subresource, *name;
-    const char *rest; /* the end of `path` that the route does not name, from its slash on */
-    const char *field_selector, *label_selector; /* of list, watch and deletecollection */
-    char *memory, *selected_name;
-};
-
 struct api_user {
     char *name, *uid;
     char **groups; /* NULL-terminated; NULL when none */

@@ -2,7 +2,6 @@
  * path says who answers, and which segments are the namespace, the name and so on. Nothing else
  * takes a path apart, so the authorizers and the handler cannot read it differently. */
 #include "apiserver/request/routes.h"
-#include "apiserver/request/request.h"
 #include "common/api/node_nat.h"
 #include "common/base/mem.h"
 #include "common/base/path.h"

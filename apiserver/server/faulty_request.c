@@ -177,7 +177,8 @@ void faulty_request_route(struct server_request *q)
         return;
     }
     struct fault fault = {0};
-    if (req->info.route == ROUTE_RESOURCE && !request_is_stream(&req->info) && !aggregator_takes(req))
+    if (req->info.route == ROUTE_RESOURCE && !request_is_stream(&req->info) &&
+        !aggregator_takes(req))
         fault = choose_and_log(req, subject);
     q->reply_delay_ms = fault.kind == FAULT_SLOW         ? fault.delay_ms
                         : fault.kind == FAULT_LOST_REPLY ? REPLY_IS_LOST

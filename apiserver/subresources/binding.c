@@ -1,4 +1,6 @@
-/* pods/binding: a scheduler gives a pod to a node. */
+/* pods/binding: a scheduler gives a pod to a node. The Binding passes admission, and its
+ * annotations and labels are copied to the pod in the same write that sets spec.nodeName. That
+ * write skips the pod's own admission, so it may not change the annotations that are fixed. */
 #include <pthread.h>
 #include <string.h>
 #include "apiserver/admission/admission.h"
