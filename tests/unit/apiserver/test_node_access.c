@@ -86,7 +86,8 @@ static void assert_decision(struct auth_attributes a, const char *name, const ch
 
 static void assert_rights(struct auth_attributes a)
 {
-    struct right right = right_to(a.resource, a.subresource);
+    bool is_namesake = one_of(a.group, "metrics.k8s.io,networking.skiff.dev"); /* of pods, nodes */
+    struct right right = right_to(is_namesake ? "" : a.resource, a.subresource);
     bool any = one_of(a.verb, right.any);
     assert_decision(a, "n1", "", any || one_of(a.verb, right.own));
     assert_decision(a, "n2", "", any);
@@ -114,8 +115,6 @@ START_TEST(a_node_has_these_rights_and_no_others)
         const char *ns = !r->namespaced                   ? ""
                          : same_text(r->plural, "leases") ? "kube-node-lease"
                                                           : "x";
-        if (same_text(r->group, "metrics.k8s.io")) /* has "pods" and "nodes" too */
-            continue;
         for (size_t v = 0; v < ARRAY_LEN(verbs); v++) {
             for (size_t s = 0; s < ARRAY_LEN(subresources); s++) {
                 struct auth_attributes a = question(&node, verbs[v], r->group, r->plural, ns, "");
