@@ -8,6 +8,7 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "common/base/mem.h"
@@ -39,7 +40,24 @@ struct pump {
     char *host;
     void (*on_failed)(const char *why);
     struct flow in, out; /* in: network -> plain */
+    TAILQ_ENTRY(pump) link; /* in `strangers`, if is_stranger */
+    bool is_stranger;
 };
+
+/* This thread's clients whose handshake is unfinished, the oldest first. Each can make us hold
+ * 170 KB without having a certificate, so together they stay within 64 MiB. */
+enum { STRANGERS_MAX = 384 };
+static _Thread_local TAILQ_HEAD(, pump) strangers;
+static _Thread_local unsigned stranger_count;
+
+static void remove_stranger(struct pump *p)
+{
+    if (!p->is_stranger)
+        return;
+    p->is_stranger = false;
+    TAILQ_REMOVE(&strangers, p, link);
+    stranger_count--;
+}
 
 static void pump_free(struct pump *p)
 {
@@ -65,10 +83,21 @@ static void stop_pump(struct pump *p)
     if (p->closing)
         return;
     p->closing = true;
+    remove_stranger(p);
     if (p->handshaken)
         gnutls_bye(p->session, GNUTLS_SHUT_WR);
     uv_close((uv_handle_t *)&p->network, on_handle_closed);
     uv_close((uv_handle_t *)&p->plain, on_handle_closed);
+}
+
+static void add_stranger(struct pump *p)
+{
+    if (stranger_count == STRANGERS_MAX)
+        stop_pump(TAILQ_FIRST(&strangers));
+    if (!stranger_count++)
+        TAILQ_INIT(&strangers);
+    p->is_stranger = true;
+    TAILQ_INSERT_TAIL(&strangers, p, link);
 }
 
 static bool would_block(ssize_t rc)
@@ -242,6 +271,7 @@ static void advance_pump(struct pump *p)
             return;
         }
         p->handshaken = true;
+        remove_stranger(p);
     }
     for (int round = 0;; round++) {
         bool moved = read_network(p);
@@ -344,6 +374,8 @@ int tls_pump_start(uv_loop_t *loop, const struct tls_end *end, int fd, const cha
     uv_poll_init(loop, &p->plain, p->plain_fd);
     p->network.data = p->plain.data = p;
     p->open_handles = 2;
+    if (!host)
+        add_stranger(p);
     /* Whoever gives up during the handshake closes the plain end: that must be seen. */
     poll_for_events(&p->plain, &p->plain_events, UV_DISCONNECT);
     advance_pump(p);

@@ -45,6 +45,7 @@ done
 check_output "--max-concurrent-streams is announced" 'MAX_CONCURRENT_STREAMS.*:7]' nghttp -nv $plain/
 check "unfinished handshakes of HTTP clients are closed" python3 -B tests/integration/store/etcd-lite-tls.py $((STORE_PORT + 2)) http/1.1
 check "because of the memory budget" grep -q 'memory budget for clients is used up' "$DIR/m2.log"
+check "unfinished handshakes of gRPC clients are closed" python3 -B tests/integration/store/etcd-lite-tls.py $((STORE_PORT + 2)) h2
 
 refuses() { check_fails "$2 is refused" "$1" build/bin/etcd-lite --validate-only "${@:2}"; }
 refuses 'must be TLS1.2 or TLS1.3' --tls-min-version=VersionTLS13
