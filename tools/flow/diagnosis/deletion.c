@@ -92,7 +92,7 @@ static void examine_finalizer(struct inquiry *inquiry, const cJSON *object, cons
     else if (same_text(finalizer, "foregroundDeletion"))
         examine_dependents(inquiry, object);
     else if (same_text(finalizer, "customresourcecleanup.apiextensions.k8s.io"))
-        examine_remaining(inquiry, inquiry_list(inquiry, name_of(object), NULL, "limit=50"));
+        examine_remaining(inquiry, inquiry_list(inquiry, name_of(object), NULL, "?limit=50"));
     else if (
         !one_of(
             finalizer,
@@ -136,7 +136,7 @@ static void examine_terminating_namespace(struct inquiry *inquiry, const cJSON *
             json_has_str(json_get(kind->entry, "verbs"), "delete") &&
             kind == kinds_find(inquiry->kinds, kind->api_version, kind->name))
             examine_remaining(inquiry,
-                              inquiry_list_kind(inquiry, kind, name_of(namespace), "limit=50"));
+                              inquiry_list_kind(inquiry, kind, name_of(namespace), "?limit=50"));
     }
     const cJSON *discovery = condition_of(namespace, "NamespaceDeletionDiscoveryFailure");
     const cJSON *deletion = condition_of(namespace, "NamespaceDeletionContentFailure");
