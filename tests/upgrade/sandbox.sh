@@ -55,10 +55,12 @@ objects() {
     k get configmap/shop secret/shop service/shop deployment/shop deployment/ledger pvc/ledger order/first -o json |
         jq -eS '.items | map({kind, data, spec, uid: .metadata.uid, generation: .metadata.generation})'
 }
-containers() {
-    k get pods -l 'app in (shop, ledger)' -o json |
+containers_of() { # kubectl's options
+    k get pods "$@" -o json |
         jq -er '.items[] | [.metadata.name, .metadata.uid, .status.podIP, (.status.containerStatuses[] | .containerID, .restartCount, .state.running.startedAt)] | @tsv'
 }
+containers() { containers_of -l 'app in (shop, ledger)'; }
+demo() { containers_of -n my-nest-app; }
 unchanged() { "$1" >"$work/$1.now" && diff "$work/$1" "$work/$1.now"; }
 
 # Replaces the sources and what is built from them, as `git pull` and `make` do: files are replaced, not overwritten.
@@ -95,6 +97,7 @@ dns_deployments() { k -n kube-system get deployments -l k8s-app=kube-dns -o name
 dns_deployments >"$work/dns_deployments"
 token=$(k create token default)
 objects >"$work/objects" && containers >"$work/containers"
+! cmp -s {.,"$new"}/deploy/demo/my-nest-app.yaml || demo >"$work/demo" # another manifest replaces its pods
 check_equal "it has three pods" 3 "$(wc -l <"$work/containers")"
 # Pods come and go during the upgrade, with their mounts.
 check "a Job keeps starting pods" k create -f "$new/tests/upgrade/busy-job.yaml"
@@ -114,6 +117,9 @@ for worker in "${WORKERS[@]}"; do
 done
 check "make up can be repeated" make_up
 check "the user's containers have kept running" unchanged containers
+[[ ! -e $work/demo ]] || check "and so have the demo's" unchanged demo
+check_output "the demo answers through its Ingress" '^Hello from my-nest-app' \
+    curl -sS --resolve my-nest-app.local:8080:127.0.0.1 http://my-nest-app.local:8080/
 
 cannot() { fails_with '^no' k auth can-i "$@"; }
 check "the controller-manager's user loses the controllers' rights" eventually 20 cannot create pods --as=system:kube-controller-manager
