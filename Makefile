@@ -102,17 +102,17 @@ test:
 test-all:
 	@tests/run $(or $(SUITE),--all)
 test-debian:
-	@deploy/install tests/packages.txt && tests/debian/run
+	@deploy/install tests/packages.txt && tests/platform/debian/run
 test-kind:
 	@tests/integration/install/kind.sh tutorial objects settings fields versions docker compose three-nodes three-restarts three-chaos three-interrupted cni restart prepared prepared-docker set-ups
-	@KIND=sid tests/integration/install/kind.sh tutorial objects settings fields versions cni prepared && tests/kind/apt && tests/kind/dockerfile
+	@KIND=sid tests/integration/install/kind.sh tutorial objects settings fields versions cni prepared && tests/platform/kind/apt && tests/platform/kind/dockerfile
 test-release:
 	@tests/release/run
 test-upgrade:
 	@tests/upgrade/run $(FROM)
 test-vm:
-	@tests/vm/worker.sh && tests/vm/resources.sh && tests/vm/machines.sh && tests/vm/install.sh && tests/vm/used-machine.sh && tests/vm/nfs.sh && tests/vm/nat.sh && tests/vm/advice-nat.sh && tests/vm/arm64.sh
-	@tests/vm/kernel.sh && tests/vm/rootless.sh && tests/vm/apparmor.sh
+	@tests/platform/vm/worker.sh && tests/platform/vm/resources.sh && tests/platform/vm/machines.sh && tests/platform/vm/install.sh && tests/platform/vm/used-machine.sh && tests/platform/vm/nfs.sh && tests/platform/vm/nat.sh && tests/platform/vm/advice-nat.sh && tests/platform/vm/arm64.sh
+	@tests/platform/vm/kernel.sh && tests/platform/vm/rootless.sh && tests/platform/vm/apparmor.sh
 bench:
 	@tests/bench/run
 conformance:

@@ -5,11 +5,11 @@
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 if [ "${1:-}" != apart ]; then
-    { deploy/install deploy/dependencies/packages-docker.txt && tests/kind/fetch "${KIND:-trixie}" && NO_LOAD=1 deploy/node-image/build && deploy/images/build busybox demo && tests/tools/helm; } >&2 || exit 1
+    { deploy/install deploy/dependencies/packages-docker.txt && tests/platform/kind/fetch "${KIND:-trixie}" && NO_LOAD=1 deploy/node-image/build && deploy/images/build busybox demo && tests/tools/helm; } >&2 || exit 1
     exec tests/tools/apart bash "$0" apart
 fi
 . tests/lib.sh
-. tests/kind/lib.sh
+. tests/platform/kind/lib.sh
 . tests/bench/cgroups.sh
 set -o pipefail
 prepare_engine >/dev/null || exit 1

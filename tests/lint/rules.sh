@@ -19,7 +19,7 @@ check "controllers delete and remove finalizers only with a precondition" tests/
 check "every unit test asserts something" tests/lint/assertions.py unit
 check "no shell check passes because its command fails" tests/lint/assertions.py shell
 defined_twice() { grep -ohE '^[a-z0-9_-]+\(\)' "$@" | sort | uniq -d; }
-check_empty "the steps of make test-kind, which share a shell, define no function twice" defined_twice tests/lib.sh tests/kind/*.sh
+check_empty "the steps of make test-kind, which share a shell, define no function twice" defined_twice tests/lib.sh tests/platform/kind/*.sh
 
 missing_files() { grep -hv '^#' "$@" | sort -u | comm -23 - <(all_files); }
 check_empty "the lists of exempt files name only files that exist" missing_files tests/lint/older*.txt

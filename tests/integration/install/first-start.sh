@@ -4,4 +4,4 @@
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
-BUSY=1 SHARE_OBJECTS=1 exec tests/debian/newcomer "$release" 'make (up|down)|^export KUBECONFIG|^kubectl|^curl'
+BUSY=1 SHARE_OBJECTS=1 exec tests/platform/debian/newcomer "$release" 'make (up|down)|^export KUBECONFIG|^kubectl|^curl'

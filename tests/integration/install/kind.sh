@@ -2,26 +2,26 @@
 # tests/integration/install/kind.sh [STEP...]: the node image under unmodified kind and Docker. `make test-kind` runs all steps, with two releases of kind.
 #   STEP       of: tutorial three-nodes objects settings fields versions docker cni compose restart prepared prepared-docker set-ups
 #              three-restarts three-chaos three-interrupted three-slow; by default the first two
-#   ONLY=REGEX chooses among the set-ups in tests/kind/set-ups/table.txt
+#   ONLY=REGEX chooses among the set-ups in tests/platform/kind/set-ups/table.txt
 #   KIND=sid   the kind of Debian unstable instead of Debian 13's; KIND=0.23.0 takes that release from conda-forge
 #   DEBUG=1    keeps a cluster that fails, and opens a shell at the end
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 if [ "${1:-}" != apart ]; then
-    { deploy/install tests/packages.txt deploy/dependencies/packages-docker.txt dnsmasq-base && tests/kind/fetch trixie "${KIND:-trixie}" && tests/tools/helm &&
+    { deploy/install tests/packages.txt deploy/dependencies/packages-docker.txt dnsmasq-base && tests/platform/kind/fetch trixie "${KIND:-trixie}" && tests/tools/helm &&
         NO_LOAD=1 deploy/node-image/build && deploy/images/build busybox demo; } >&2 || exit 1
     exec tests/tools/apart bash "$0" apart "$@"
 fi
 shift
 . tests/lib.sh
-. tests/kind/lib.sh
-. tests/kind/cluster.sh
-. tests/kind/steps.sh
-. tests/kind/fields.sh
-. tests/kind/objects.sh
-. tests/kind/prepared.sh
-. tests/kind/three.sh
-. tests/kind/versions.sh
+. tests/platform/kind/lib.sh
+. tests/platform/kind/cluster.sh
+. tests/platform/kind/steps.sh
+. tests/platform/kind/fields.sh
+. tests/platform/kind/objects.sh
+. tests/platform/kind/prepared.sh
+. tests/platform/kind/three.sh
+. tests/platform/kind/versions.sh
 check "a Docker engine loads the node image" prepare_engine || { finish; exit; }
 [ $# -gt 0 ] || set -- tutorial three-nodes
 for step; do

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # The scripts that save a node's files as an image and unpack its volumes, in a small root directory with stand-ins for kubectl and ctr.
-# tests/kind/prepared.sh tests them in real nodes.
+# tests/platform/kind/prepared.sh tests them in real nodes.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [ "${1:-}" = apart ] || exec tests/tools/apart bash "$0" apart
-WORK=$PWD/build/cluster TOOLS=$PWD/build/cluster/tools FILES=$PWD/tests/kind/volume_files.py
+WORK=$PWD/build/cluster TOOLS=$PWD/build/cluster/tools FILES=$PWD/tests/platform/kind/volume_files.py
 node=$WORK/node copy=$WORK/copy
 IMAGE_WORK=/var/lib/skiff-node/image
 mkdir -p "$TOOLS"/{stand-ins,scripts} || exit 1

@@ -20,8 +20,8 @@ fi
 shift
 . tests/lib.sh
 . tests/tools/machines.sh
-. tests/used-machine/steps.sh
-. tests/used-machine/packages.sh
+. tests/platform/used-machine/steps.sh
+. tests/platform/used-machine/packages.sh
 root=$MACHINES/laptop
 as_root() { on laptop bash -c "$1"; }
 

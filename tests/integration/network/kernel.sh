@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A machine whose kernel seems to lack numgen, fib and br_netfilter, and one that cannot run Services. tests/vm/kernel.sh removes the real modules.
+# A machine whose kernel seems to lack numgen, fib and br_netfilter, and one that cannot run Services. tests/platform/vm/kernel.sh removes the real modules.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

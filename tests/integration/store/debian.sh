@@ -4,5 +4,5 @@
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 # Its packages come by the network, which the tests don't have.
-check "a root of the other Debian release" tests/debian/root other store || { finish; exit; }
-exec tests/tools/apart tests/debian/run quick
+check "a root of the other Debian release" tests/platform/debian/root other store || { finish; exit; }
+exec tests/tools/apart tests/platform/debian/run quick
