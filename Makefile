@@ -53,9 +53,9 @@ CHURN_SECONDS ?= 3600
 churn: all
 	@tests/churn/run $(CHURN_SECONDS)
 coverage:
-	@tests/coverage/run $(SUITE)
+	@tests/tools/coverage/run $(SUITE)
 test-sanitizers:
-	@tests/sanitizers/run $(SUITE)
+	@tests/tools/sanitizers/run $(SUITE)
 
 .PHONY: docs
 docs: all

@@ -14,7 +14,7 @@ SANFLAGS := -fsanitize=fuzzer-no-link,address,undefined -fno-omit-frame-pointer 
 OPT := -O1 -g1
 CC := clang
 else ifeq ($(SAN),coverage)
-include tests/coverage/flags.mk
+include tests/tools/coverage/flags.mk
 else
 BUILD := build
 include common/optimization.mk common/hardening.mk
@@ -125,8 +125,8 @@ $(BUILD)/lib/$(1).a: $(call objects,$(1))
 endef
 $(foreach c,common $(LIBRARIES) $(COMPONENTS),$(eval $(call component_rules,$(c))))
 
-STARTUP := $(BUILD)/obj/common/program/startup.o $(if $(SANFLAGS),$(BUILD)/obj/tests/sanitizers/hooks.o)
-$(eval $(call component_rules,tests/sanitizers))
+STARTUP := $(BUILD)/obj/common/program/startup.o $(if $(SANFLAGS),$(BUILD)/obj/tests/tools/sanitizers/hooks.o)
+$(eval $(call component_rules,tests/tools/sanitizers))
 define binary_rules
 $(BUILD)/bin/$(1): $(BUILD)/obj/$(call directory,$(1))/main.o $(STARTUP) $(BUILD)/lib/$(1).a $(USES_$(1):%=$(BUILD)/lib/%.a) $(BUILD)/lib/common.a
 	$$(MAKE_FOLDER)

@@ -26,7 +26,7 @@ detect_language() {
     esac
 }
 
-is_test() { [[ $1 == tests/* && $1 != tests/@(tools|lint|coverage)/* ]]; }
+is_test() { [[ $1 == tests/* && $1 != tests/@(tools|lint)/* ]]; }
 
 c_files=() c_sources=() older_c_sources=() bash_scripts=() sh_scripts=() documents=() page=()
 javascript=()

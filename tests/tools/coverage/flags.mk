@@ -3,10 +3,10 @@ BUILD := build/coverage
 OPT := -O0
 # In strict C11, GCC does not replace fork() and exec by versions that reset the counters.
 SANFLAGS := --coverage -fprofile-update=atomic -fdata-sections
-GENOBJ_common += $(BUILD)/obj/tests/coverage/counters.o
-COVERAGE_LDFLAGS := -Wl,--build-id=sha1,-T,tests/coverage/counters.ld,--undefined=share_counters,--wrap=__gcov_exit
+GENOBJ_common += $(BUILD)/obj/tests/tools/coverage/counters.o
+COVERAGE_LDFLAGS := -Wl,--build-id=sha1,-T,tests/tools/coverage/counters.ld,--undefined=share_counters,--wrap=__gcov_exit
 $(BUILD)/bin/% $(BUILD)/tests/%: private LDFLAGS_all += $(COVERAGE_LDFLAGS)
 
-$(BUILD)/obj/tests/coverage/counters.o: tests/coverage/counters.c
+$(BUILD)/obj/tests/tools/coverage/counters.o: tests/tools/coverage/counters.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(filter-out $(SANFLAGS),$(CFLAGS_all)) -DCOUNTERS_DIRECTORY='"$(abspath $(BUILD))/counters"' -c $< -o $@
