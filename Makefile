@@ -51,7 +51,7 @@ lint: all
 CHURN_SECONDS ?= 3600
 .PHONY: churn coverage test-sanitizers
 churn: all
-	@tests/churn/run $(CHURN_SECONDS)
+	@tests/chaos/churn/run $(CHURN_SECONDS)
 coverage:
 	@tests/tools/coverage/run $(SUITE)
 test-sanitizers:
@@ -107,9 +107,9 @@ test-kind:
 	@tests/integration/install/kind.sh tutorial objects settings fields versions docker compose three-nodes three-restarts three-chaos three-interrupted cni restart prepared prepared-docker set-ups
 	@KIND=sid tests/integration/install/kind.sh tutorial objects settings fields versions cni prepared && tests/platform/kind/apt && tests/platform/kind/dockerfile
 test-release:
-	@tests/release/run
+	@tests/integration/install/release/run
 test-upgrade:
-	@tests/upgrade/run $(FROM)
+	@tests/e2e/upgrade/run $(FROM)
 test-vm:
 	@tests/platform/vm/worker.sh && tests/platform/vm/resources.sh && tests/platform/vm/machines.sh && tests/platform/vm/install.sh && tests/platform/vm/used-machine.sh && tests/platform/vm/nfs.sh && tests/platform/vm/nat.sh && tests/platform/vm/advice-nat.sh && tests/platform/vm/arm64.sh
 	@tests/platform/vm/kernel.sh && tests/platform/vm/rootless.sh && tests/platform/vm/apparmor.sh

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # `kubectl flow` goes from the symptom to the cause, whatever it is asked about, and leaves healthy applications alone.
-# It runs one case of tests/flow/ for each source of evidence and each kind of repair. CASES names other cases or subjects.
+# It runs one case of tests/integration/flow/ for each source of evidence and each kind of repair. CASES names other cases or subjects.
 . "$(dirname "$0")/../tools/cluster.sh"
 export PATH=$PWD/build/tools:$PATH
 # shellcheck disable=SC2086 # a list
-add_checks_of /usr/bin/python3 -B tests/flow/live.py ${CASES:-ingress-policy wide-selector crlf memory-unit pull-policy probe-port egress-dns \
+add_checks_of /usr/bin/python3 -B tests/integration/flow/live.py ${CASES:-ingress-policy wide-selector crlf memory-unit pull-policy probe-port egress-dns \
     rbac rbac-hidden stale-config rollout-affinity unpublished silent-name silent-port silent-502 changed-value no-target-port \
     service-name released-volume read-only-tmp slow undeclared no-token-needed api-prefix \
     operator-lease webhook-own-pods hook-fails two-node-name-key machine-stopped}

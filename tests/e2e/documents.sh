@@ -71,7 +71,7 @@ other_pages=(docs/*/{first-application,sandbox}.md # run below
     docs/*/chaos.md                                # tests/chaos/application.sh
     docs/*/{kind,kind-reference}.md                # tests/integration/install/kind.sh, tests/platform/vm/rootless.sh and tests/e2e/crictl.sh
     docs/*/three-nodes.md                          # tests/platform/kind/three.sh and tests/chaos/machines/three-nodes.sh
-    docs/*/building.md                             # tests/release/run and tests/integration/install/downloads.sh
+    docs/*/building.md                             # tests/integration/install/release/run and tests/integration/install/downloads.sh
     docs/*/{advisories,own-advisories,comparison,flags,labels,privileges,programs,releases,settings,sizing}.md) # have no commands for the sandbox
 unlisted_pages() { printf '%s\n' docs/*.md docs/*/*.md | sort | comm -23 - <(printf '%s\n' "${pages[@]}" "${other_pages[@]}" | sort); }
 check_empty "every page of the manual is listed here" unlisted_pages

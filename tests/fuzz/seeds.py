@@ -128,7 +128,7 @@ def broken_pods() -> Iterator[bytes]:
 
 
 def flow_recordings() -> Iterator[bytes]:
-    return (gzip.decompress(file.read_bytes()) for file in sorted(pathlib.Path("tests/flow/recordings").glob("*/*.json.gz")))
+    return (gzip.decompress(file.read_bytes()) for file in sorted(pathlib.Path("tests/integration/flow/recordings").glob("*/*.json.gz")))
 
 
 def dns_messages(texts: list[bytes]) -> Iterator[bytes]:

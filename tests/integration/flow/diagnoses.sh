@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# `kubectl flow --load` gives the expected findings for every recording in tests/flow/, and refuses other files. No sandbox is needed.
+# `kubectl flow --load` gives the expected findings for every recording in tests/integration/flow/, and refuses other files. No sandbox is needed.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 export KUBECONFIG=/nonexistent
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-add_checks_of /usr/bin/python3 -B tests/flow/messages.py
-add_checks_of /usr/bin/python3 -B tests/flow/replay.py
+add_checks_of /usr/bin/python3 -B tests/integration/flow/messages.py
+add_checks_of /usr/bin/python3 -B tests/integration/flow/replay.py
 
 load() { build/bin/flow --load "$@"; }
-zcat tests/flow/version-1.json.gz >"$work/saved"
+zcat tests/integration/flow/version-1.json.gz >"$work/saved"
 check_output "a file of version 1 is asked its own question" '^STUCK: Service web .*nothing listens' load "$work/saved"
 check_output "or another one" '^Service web: .*Something is stuck' load "$work/saved" service/web
 check_output "what it lacks is named" '^warning: the file lacks' load "$work/saved" namespace/cause-no-target-port
@@ -31,7 +31,7 @@ check_fails "and a directory" 'Is a directory' load "$work"
 ln -s saved "$work/link"
 check_fails "--save replaces only a regular file" 'not a regular file' load "$work/saved" --save "$work/link"
 check_fails "without a cluster it saves nothing" 'the API server at' build/bin/flow --kubeconfig /dev/null --server http://127.0.0.1:1 --save "$work/saved"
-check "and leaves the old file" cmp "$work/saved" <(zcat tests/flow/version-1.json.gz)
+check "and leaves the old file" cmp "$work/saved" <(zcat tests/integration/flow/version-1.json.gz)
 . tests/tools/kubectl.sh
 cat >"$work/edge.yaml" <<'END'
 ---

@@ -21,7 +21,7 @@ installed_bytes() { dpkg-deb --fsys-tarfile "$1" | wc -c; }
 check_lacks "and none of the sandbox's tools" 'skiff-|busybox|haproxy|runit|jq|openssl|containernetworking| curl' dpkg-deb --field "$node_deb" Depends Recommends
 check_lacks "nor its scripts, its images or kubectl" 'lib/skiff/(deploy|tools|images/(demo|busybox))' dpkg-deb --contents "$node_deb"
 
-. tests/release/lib.sh
+. tests/integration/install/release/lib.sh
 rebuild() (umask 077 && NO_BUILD=1 COMPRESSION=1 OUT=$work/again deploy/package/build skiff && cmp "$node_deb" "$work"/again/*.deb)
 check "a later build has the same bytes" rebuild
 write_sbom() { deploy/release/sbom "${debs[@]}" >"$work/sbom" && deploy/release/validate-sbom "$work/sbom"; }

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# tests/upgrade/sandbox.sh DIRECTORY: the checks of tests/upgrade/run. DIRECTORY holds an earlier release, already built. Only commands that
+# tests/e2e/upgrade/sandbox.sh DIRECTORY: the checks of tests/e2e/upgrade/run. DIRECTORY holds an earlier release, already built. Only commands that
 # users type are used, so that the test does not depend on how either release sets up its hosts.
-cd "$(dirname "$0")/../.." || exit 1
+cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/kubectl.sh
 KUBECTL=$(realpath "$KUBECTL")
 new=$PWD
-cd "${1:?usage: tests/upgrade/sandbox.sh DIRECTORY}" || exit 1
+cd "${1:?usage: tests/e2e/upgrade/sandbox.sh DIRECTORY}" || exit 1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export NO_BUILD=1 # there is no network here, and both releases are built
@@ -42,7 +42,7 @@ add_image() {
 }
 
 install_application() {
-    k apply --server-side -f "$new/tests/upgrade/application.yaml" &&
+    k apply --server-side -f "$new/tests/e2e/upgrade/application.yaml" &&
         k wait crd/orders.shop.example.com --for=condition=Established --timeout=20s &&
         k apply -f - <<<'{apiVersion: shop.example.com/v1, kind: Order, metadata: {name: first}, spec: {item: "tea ☕", count: 3}}' &&
         k rollout status deployment/shop --timeout=60s &&
@@ -100,7 +100,7 @@ objects >"$work/objects" && containers >"$work/containers"
 ! cmp -s {.,"$new"}/deploy/demo/my-nest-app.yaml || demo >"$work/demo" # another manifest replaces its pods
 check_equal "it has three pods" 3 "$(wc -l <"$work/containers")"
 # Pods come and go during the upgrade, with their mounts.
-check "a Job keeps starting pods" k create -f "$new/tests/upgrade/busy-job.yaml"
+check "a Job keeps starting pods" k create -f "$new/tests/e2e/upgrade/busy-job.yaml"
 
 # --- the upgrade ---
 check "the sources are replaced" pull || stop
@@ -111,7 +111,7 @@ check "the user's objects are unchanged, read with the earlier kubeconfig" uncha
 check_output "an earlier ServiceAccount token is valid" 'system:serviceaccount:default:default' \
     k --kubeconfig=/dev/null --server=https://127.0.0.1:6443 --insecure-skip-tls-verify --token="$token" auth whoami
 check_output "the volume has its data" '^written before the upgrade$' k exec deployment/ledger -- cat /data/entry
-check "the manifest applies again without a conflict" k apply --server-side -f "$new/tests/upgrade/application.yaml"
+check "the manifest applies again without a conflict" k apply --server-side -f "$new/tests/e2e/upgrade/application.yaml"
 for worker in "${WORKERS[@]}"; do
     check_output "a new pod of the user's image runs on $worker and reaches the Service" "^the user's page$" serves "new-$worker" "$worker"
 done
