@@ -1,6 +1,6 @@
 # Start here
 #   make up            Install what is missing, build, and start a five-host sandbox with a demo
-#   make test          Run the main tests (SUITE='unit e2e-flow' chooses suites, V=1 prints all checks)
+#   make test          Run the quick tests (SUITE='unit e2e-flow' or FOR=kubelet chooses others, V=1 prints all checks)
 #   make down          Remove the sandbox (KEEP_DATA=1 keeps its data)
 #   make help          Print this list
 # Build (ARCH=arm64 cross-compiles packages and images)
@@ -12,20 +12,21 @@
 #   make release       Build all of these for amd64 and arm64, with checksums and an SBOM
 #   make install       Install the packages' files (DESTDIR=... PREFIX=/usr); `make uninstall` removes them
 # Develop (WERROR=1 fails on warnings, SAN=1 or SAN=thread adds sanitizers, DEBIAN_ROOT=1 builds in a Debian root)
-#   make test-all      Run all suites that CI runs
+#   make test-all      Run all suites except the long ones (TIER=ci runs one tier, SHARD=1/6 one part)
+#   make suites        List the suites with their tiers (FOR=... and TIER=... choose some)
 #   make lint          Run all linters (needs tests/packages-lint.txt); `make format` formats the C files
 #   make docs          Regenerate the references of flags, settings and kernel options
 #   make bench         Measure beside the peers (AGAINST=previous adds the previous release)
 #   make clean         Remove build/
 # Long tests, described in tests/README.md
 #   make conformance | chaos | fuzz | churn | coverage | test-sanitizers
-#   make test-kind | test-vm | test-debian | test-upgrade | test-release
+#   make test-kind | test-vm | test-debian | test-ipv6 | test-upgrade | test-release
 SHELL := /bin/bash
 # Trying the built-in rules on thousands of headers would add a second to every call.
 MAKEFLAGS += --no-builtin-rules
 
 # These goals enter the Debian root by themselves, or do not need it.
-OUTSIDE_GOALS := help up down package archive node-image demo-image envtest release test test-all clean uninstall
+OUTSIDE_GOALS := help up down package archive node-image demo-image envtest release suites test test-all clean uninstall
 ifneq ($(filter-out $(OUTSIDE_GOALS),$(or $(MAKECMDGOALS),all)),)
 NEEDS_DEBIAN_ROOT := $(or $(shell DEBIAN_ROOT='$(DEBIAN_ROOT)' deploy/debian-root/run --is-needed),$(error Nothing was built))
 endif
@@ -69,7 +70,7 @@ CHAOS_SECONDS ?= 1800
 chaos:
 	@tests/chaos/run $(CHAOS_SECONDS) $(SEED)
 
-.PHONY: help up down package archive node-image demo-image envtest release install uninstall test test-all test-release test-kind test-vm test-debian test-upgrade bench conformance clean format
+.PHONY: help up down package archive node-image demo-image envtest release install uninstall suites test test-all test-release test-kind test-vm test-debian test-ipv6 test-upgrade bench conformance clean format
 help:
 	@sed -n '/^#/!q; s/^# \{0,1\}//p' Makefile
 up:
@@ -97,22 +98,25 @@ uninstall:
 	rm -rf $(foreach path,lib/skiff bin/skiff bin/kubectl-flow share/doc/skiff share/doc/skiff-kubectl share/doc/skiff-sandbox share/man/man8/skiff.8.gz \
 	  share/bash-completion/completions/skiff share/zsh/site-functions/_skiff share/zsh/vendor-completions/_skiff \
 	  share/fish/vendor_completions.d/skiff.fish,"$(DESTDIR)$(PREFIX)/$(path)")
+CHOSEN_SUITES = $(if $(FOR),--for '$(FOR)') $(if $(TIER),--tier '$(TIER)') $(if $(SHARD),--shard '$(SHARD)')
+suites:
+	@tests/tools/suites $(SUITE) $(CHOSEN_SUITES)
 test:
-	@tests/run $(SUITE)
+	@tests/run $(SUITE) $(CHOSEN_SUITES)
 test-all:
-	@tests/run $(or $(SUITE),--all)
+	@tests/run $(or $(SUITE),--all) $(CHOSEN_SUITES)
+test-ipv6:
+	@tests/platform/ipv6/run $(SUITE)
 test-debian:
 	@deploy/install tests/packages.txt && tests/platform/debian/run
 test-kind:
-	@tests/integration/install/kind.sh tutorial objects settings fields versions docker compose three-nodes three-restarts three-chaos three-interrupted cni restart prepared prepared-docker set-ups
-	@KIND=sid tests/integration/install/kind.sh tutorial objects settings fields versions cni prepared && tests/platform/kind/apt && tests/platform/kind/dockerfile
+	@tests/platform/kind/run
 test-release:
 	@tests/integration/install/release/run
 test-upgrade:
 	@tests/e2e/upgrade/run $(FROM)
 test-vm:
-	@tests/platform/vm/worker.sh && tests/platform/vm/resources.sh && tests/platform/vm/machines.sh && tests/platform/vm/install.sh && tests/platform/vm/used-machine.sh && tests/platform/vm/nfs.sh && tests/platform/vm/nat.sh && tests/platform/vm/advice-nat.sh && tests/platform/vm/arm64.sh
-	@tests/platform/vm/kernel.sh && tests/platform/vm/rootless.sh && tests/platform/vm/apparmor.sh
+	@tests/platform/vm/run
 bench:
 	@tests/bench/run
 conformance:

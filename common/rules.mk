@@ -142,7 +142,8 @@ $(foreach c,$(COMPONENTS),$(eval $(call binary_rules,$(c))))
 PKGS_tests := check libcurl
 # The tests' own code runs for a moment: optimizing it takes longer than it saves. lld links in a third of the time.
 CFLAGS_tests := -O0 -g1 -U_FORTIFY_SOURCE $(if $(wildcard /usr/bin/ld.lld),-fuse-ld=lld)
-UNIT_SOURCES := $(wildcard tests/unit/*/test_*.c)
+UNIT_DIRECTORY := *
+UNIT_SOURCES := $(wildcard tests/unit/$(UNIT_DIRECTORY)/test_*.c)
 UNIT_BINS := $(patsubst tests/unit/%.c,$(BUILD)/tests/unit/%,$(UNIT_SOURCES))
 define unit_rules
 $(BUILD)/tests/unit/$(1)/%: tests/unit/$(1)/%.c $(if $(filter common,$(1)),,$(BUILD)/lib/$(1).a) $(USES_$(1):%=$(BUILD)/lib/%.a) $(BUILD)/lib/common.a $(PRECOMPILED_tests)

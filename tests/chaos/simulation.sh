@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # The store in a deterministic simulation (tests/chaos/simulation/).
 #   tests/chaos/simulation.sh [SCHEDULES [FIRST-SEED]]
+# suite: tier=ci seconds=31 needs=uninstrumented covers=etcd-lite
+# It needs uninstrumented programs, because its simulated system replaces the calls that open and map the coverage counters.
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 schedules=${1:-3000} seed=${2:-1} simulation=${BUILD:-build}/bin/store-simulation

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # crictl against a node's containerd: lists, statuses, logs, exec, removals and pruning.
+# suite: tier=ci seconds=9 needs=cluster covers=runtime/crictl,common/cri-client
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-crictl
 HOST=worker-2

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Runs one suite under a deadline. Sourced by tests/run and run-suites, never run.
 
-# usual_seconds NAME [FILE]: how long the suite takes beside others, according to that file or else to tests/seconds.
-usual_seconds() { cat "${@:2}" tests/seconds 2>/dev/null | awk -v name="$1" '$1 == name && !found {found = $2} END {print found ? found : 60}'; }
+# usual_seconds NAME LOGS: how long the suite says that it takes, according to the list that tests/run has written into that directory.
+usual_seconds() { cat "$2/suites" 2>/dev/null | awk -v name="$1" '$1 == name {found = $3} END {print found ? found : 60}'; }
 
 # end_session PID: ends all processes of the session that PID leads. The leader is killed last, because tests/tools/apart must clean up.
 end_session() {
@@ -56,7 +56,7 @@ run_with_deadline() {
     rm -f "$log.late" "$SUITE_YIELDS"
     setsid "${@:3}" </dev/null >>"$log" 2>&1 &
     suite_pid=$!
-    watch_suite "$suite_pid" "$log" $(((300 + 3 * $(usual_seconds "$1")) * PATIENCE / 4)) &>/dev/null &
+    watch_suite "$suite_pid" "$log" $(((300 + 3 * $(usual_seconds "$1" "${log%/*}")) * PATIENCE / 4)) &>/dev/null &
     watcher=$!
     disown "$watcher"
     if [ -n "${LIVE:-}" ]; then

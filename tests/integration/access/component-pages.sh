@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Health and metrics pages over TLS, as the scheduler and the controller-manager have them: who may read what, certificates, and the TLS flags.
+# suite: tier=ci seconds=4 covers=scheduler,controller-manager,common/component
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The API of ClusterTrustBundles and PodCertificateRequests, and their controllers with their own rights (trust.py).
+# suite: tier=ci seconds=5 covers=apiserver,controller-manager
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # APIServices: those that every cluster has, and one whose server (aggregation/server.py) comes, misbehaves and dies.
+# suite: tier=ci seconds=19 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

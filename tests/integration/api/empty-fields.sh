@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The fields that Kubernetes writes even when they are empty: in responses, in policies, and beside workloads that an earlier
 # release stored without them. tests/conformance/validation/empty-fields compares all kinds with kube-apiserver.
+# suite: tier=quick seconds=4 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

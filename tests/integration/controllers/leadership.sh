@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A scheduler or controller-manager whose Lease another instance has taken exits with an error, and leaves the Lease alone.
+# suite: tier=ci seconds=2 covers=scheduler,controller-manager,common/client
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Resizes, pod-level resources and nodes' declared features, on nodes without kubelets (pod-resize.py). The second apiserver emulates 1.34.
+# suite: tier=ci seconds=3 covers=apiserver,scheduler
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The scheduler with a configuration file, extenders and kubeadm's flags, under its default role, on nodes without kubelets (scheduler.py).
+# suite: tier=quick seconds=5 covers=scheduler
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # make reads its files, and reaches the step that installs packages, on a machine without a compiler, pkg-config or any library.
 # integration-first-start does the same on a real bare root, which takes minutes.
+# suite: tier=quick seconds=4 covers=Makefile,common/rules.mk,deploy/install
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 work=$(mktemp -d)

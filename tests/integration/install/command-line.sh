@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # What a newcomer sees of the command line: help, suggestions after a typo, and completion in bash, zsh and fish.
+# suite: tier=ci seconds=4 needs=shells covers=tools/skiff
 # shellcheck disable=SC2016 # other shells expand these
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # `skiff test` as an ordinary user: the command's input, output and status, simulated nodes, and cleanup after signals.
+# suite: tier=ci seconds=7 covers=tools/skiff,tools/hollow-nodes
 # shellcheck disable=SC2016 # the commands' own shells expand these
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Every program and the table of releases agree with the file VERSION, and `make release` refuses what would spoil a release.
+# suite: tier=ci seconds=2 covers=VERSION,deploy/release
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 version=$(<VERSION)

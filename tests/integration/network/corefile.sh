@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The DNS server follows the ConfigMap coredns: the edits that projects' scripts make to a kind cluster, events, the log, and files.
+# suite: tier=ci seconds=10 covers=addons/dns
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/integration/network/corefile/servers.sh

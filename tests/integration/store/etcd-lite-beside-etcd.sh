@@ -1,6 +1,7 @@
 #!/bin/bash
 # etcd-lite beside Debian's etcd: the same requests, the same answers. The last line is "N passed, N failed".
 #   SEED=n repeats a run
+# suite: tier=ci seconds=10 covers=etcd-lite
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 set -u
 cd "$(dirname "$0")/../../.." || exit 1

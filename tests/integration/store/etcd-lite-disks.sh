@@ -1,6 +1,7 @@
 #!/bin/bash
 # One, two and three of three members lose their disks and all come back, in every order: what a member knew to be committed stays,
 # in the cluster or on the disk of a member that has stopped, from where it is restored. The last line is "N passed, N failed".
+# suite: tier=ci seconds=20 covers=etcd-lite
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The store compacts and defragments itself, clears NOSPACE when there is room, and survives a full disk. Needs root for a small tmpfs.
+# suite: tier=ci seconds=16 covers=etcd-lite
 [ "${1:-}" != --help ] || { sed -n '2s/^# //p' "$0"; exit 0; }
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
