@@ -7,6 +7,7 @@
 #   output_matches, fails_with, prints_nothing, lacks   the last four as conditions, without "what": for `eventually`
 #   check_equal "what" WANTED GOT               passes when the two are the same, and not empty
 #   comes_to "what" 'REGEX' COMMAND...          check_output, repeated until it passes
+#   prerequisite "what" COMMAND...              runs COMMAND in this shell; if it fails, shows its output and ends the suite
 #   not_found COMMAND...                        a condition: kubectl fails because the object does not exist
 #   eventually SECONDS COMMAND...               repeats COMMAND until it succeeds; false after SECONDS * PATIENCE
 #   up_to SECONDS 'REGEX' COMMAND...            prints the output of a program that goes on by itself up to the line that matches, and
@@ -20,6 +21,8 @@ case ${1:-} in
 esac
 # How many times longer than on a quiet machine all may take: tests run beside each other and beside whatever else there is.
 export PATIENCE=${PATIENCE:-4}
+PYTHONPATH=$(realpath "${BASH_SOURCE[0]%/*}/tools")
+export PYTHONPATH PYTHONDONTWRITEBYTECODE=1
 export OFFLINE=1 # sandboxes of tests have no way out
 PASSED=0
 FAILED=0
@@ -62,6 +65,17 @@ check() {
 $LAST_OUTPUT"
         return 1
     fi
+}
+
+prerequisite() {
+    [ -z "${prerequisite_log:-}" ] || { "${@:2}"; return; } # part of another one, which reports the failure
+    local what=$1 prerequisite_log
+    prerequisite_log=$(mktemp)
+    waiting_for "${@:2}"
+    "${@:2}" &>"$prerequisite_log" && rm "$prerequisite_log" && return
+    fail "$what" "$(tail -n 20 "$prerequisite_log" && rm "$prerequisite_log")"
+    finish
+    exit 1
 }
 
 # has_line REGEX TEXT: as grep, which need not be started for most of the thousands of short answers.

@@ -37,4 +37,4 @@ if [[ ${PEERS:-} != none ]]; then
     start_kubernetes /usr/bin
     start_kubernetes "$PWD/build/conformance"
 fi
-PYTHONPATH=tests/tools python3 -B tests/bench/clients/measure.py "$work" "${servers[@]}"
+python3 -B tests/bench/clients/measure.py "$work" "${servers[@]}"

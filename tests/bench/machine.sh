@@ -32,12 +32,14 @@ new_disk() {
 disk_counts() { awk '{print int($7 / 2), $16}' "/sys/block/$disk/stat"; } # KB written, flushes
 per_second() { awk -v n="$1" -v s="$IDLE_SECONDS" 'BEGIN {printf "%.2f", n / s}'; }
 
-{ new_disk && prepare_machines && new_machine edge 192.0.2.10; } >"$MACHINES.log" 2>&1 || { cat "$MACHINES.log" && exit 1; }
+prerequisite "the machine gets a disk" new_disk
+prepare_machines
+new_machine edge 192.0.2.10
 bare=$(group_mb "$group")
 echo "One machine with systemd, after \`skiff init\`"
 row "" measured goal
 began=$(now_ms)
-on edge skiff init >"$MACHINES.log" 2>&1 || { cat "$MACHINES.log" && exit 1; }
+prerequisite "skiff init" on edge skiff init
 row "skiff init (s)" "$(seconds_since "$began")" ""
 resolve_in_pod edge >/dev/null || exit 1
 row "until a pod has resolved a name (s)" "$(seconds_since "$began")" 3

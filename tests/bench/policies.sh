@@ -5,4 +5,4 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/tools/control-plane.sh
 . tests/conformance/peer-apiserver.sh
 both_apiservers_start "${PORT:-35500}"
-PYTHONPATH=tests/tools python3 -B tests/bench/policies.py "$CP_DIR/pki" "$API" "${CP_APISERVER[0]}" "$PEER_API" "$PEER_PID"
+python3 -B tests/bench/policies.py "$CP_DIR/pki" "$API" "${CP_APISERVER[0]}" "$PEER_API" "$PEER_PID"

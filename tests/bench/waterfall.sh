@@ -19,5 +19,5 @@ record_start() {
         eventually 10 grep -q 'status.phase[^}]*Succeeded' "$spans"
 }
 
-record_start >"$MACHINES.log" 2>&1 || { cat "$MACHINES.log" && exit 1; }
+prerequisite "a cluster starts with tracing" record_start
 tests/bench/waterfall.py "$spans"

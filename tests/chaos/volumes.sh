@@ -7,7 +7,8 @@ cd "$(dirname "$0")/../.." || exit 1
 seeds=${1:-1} first=${2:-1} steps=${3:-200}
 modules=$(mktemp -d)
 trap 'rm -rf "$modules"' EXIT
-run() { PYTHONPATH=$modules GRPC_ENABLE_FORK_SUPPORT=0 tests/tools/apart /usr/bin/python3 -B tests/chaos/volumes/main.py "$@"; }
+PYTHONPATH+=:$modules
+run() { GRPC_ENABLE_FORK_SUPPORT=0 tests/tools/apart /usr/bin/python3 -B tests/chaos/volumes/main.py "$@"; }
 
 if check "the messages of CSI and CRI compile" protoc --proto_path=. --python_out="$modules" kubelet/csi/{csi,registration}.proto common/cri-client/runtime.proto; then
     for ((seed = first; seed < first + seeds; seed++)); do

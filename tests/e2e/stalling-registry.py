@@ -3,10 +3,11 @@ import os
 import socket
 import sys
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from http_server import Handler, Server
 
 
-class Handler(BaseHTTPRequestHandler):
+class Registry(Handler):
     def do_HEAD(self):
         if not os.path.exists(sys.argv[2]):
             sys.stdout.write(f"waiting {self.path}\n")
@@ -16,6 +17,4 @@ class Handler(BaseHTTPRequestHandler):
         self.send_error(404)
 
 
-if socket.has_dualstack_ipv6():
-    ThreadingHTTPServer.address_family = socket.AF_INET6
-ThreadingHTTPServer(("", int(sys.argv[1])), Handler).serve_forever()
+Server(Registry, "::" if socket.has_dualstack_ipv6() else "", int(sys.argv[1])).serve_forever()

@@ -1,6 +1,8 @@
 """For tests in Python: a client of one apiserver, and checks that print as those of tests/lib.sh do."""
 import atexit, collections, http.client, json, os, ssl, sys, time, traceback
 
+from waiting import eventually
+
 Answer = collections.namedtuple("Answer", "status body warnings")
 MERGE = "application/merge-patch+json"
 counts = collections.Counter()
@@ -40,14 +42,6 @@ class Api:
 
 def named(name, labels=None, **members):
     return {"metadata": {"name": name, **({"labels": labels} if labels else {})}, **members}
-
-
-def eventually(condition):
-    """The first true value of condition(), or the last false one."""
-    end = time.monotonic() + 30 * int(os.environ.get("PATIENCE", 4))
-    while not (value := condition()) and time.monotonic() < end:
-        time.sleep(0.05)
-    return value
 
 
 def check(what, good, detail="", quiet=False):

@@ -5,6 +5,8 @@ MACHINES=$PWD/build/cluster/machines
 SUBNETS=(192.0.2 198.51.100)
 BUSYBOX=skiff.local/busybox:1
 declare -A ADDRESS=()
+. tests/tools/kubectl.sh
+at=one
 
 # build_package VERSION: prints the path of the node's package.
 build_package() {
@@ -28,7 +30,7 @@ create_subnets() {
     sysctl -qw net.ipv4.ip_forward=1
     for subnet in "${SUBNETS[@]}"; do
         ip link add "lan${subnet%%.*}" address "$(mac_of "lan${subnet%%.*}")" type bridge &&
-            ip address add "$subnet.1/24" dev "lan${subnet%%.*}" && ip link set "lan${subnet%%.*}" up
+            ip address add "$subnet.1/24" dev "lan${subnet%%.*}" && ip link set "lan${subnet%%.*}" up || return
     done
 }
 
@@ -42,26 +44,25 @@ build_base_root() {
 . tests/tools/shared-machine-files.sh
 
 # prepare_machines [PACKAGE...]: the root that all machines are copies of.
-# It has what the package depends on, systemd, and the tools that the tests use.
+# It has what the package depends on, systemd, and the tools that the tests use. The suite ends if it cannot be made.
 # shellcheck disable=SC2120
-prepare_machines() {
+prepare_machines() { prerequisite "the machines' root is made" make_base_root "$@"; }
+make_base_root() {
     local root=$MACHINES/base
     build_or_copy package-1.0 build_package 1.0 >/dev/null && PACKAGE=$(ls "$MACHINES"/package-1.0/skiff_*.deb) || return
     if (($#)); then build_base_root "$@"; else build_or_copy base build_base_root; fi || return
-    systemd-sysusers --root="$root" >/dev/null 2>&1
-    mask_units_of_hardware "$root"
-    install -D build/tools/kubectl.package/usr/bin/kubectl "$root/usr/local/bin/kubectl"
-    printf '#!/bin/sh\nexec "$@"\n' | install /dev/stdin "$root/usr/local/bin/sudo"
-    cp build/images/busybox.tar "$root/root/"
-    create_subnets
+    systemd-sysusers --root="$root" && mask_units_of_hardware "$root" &&
+        install -D build/tools/kubectl.package/usr/bin/kubectl "$root/usr/local/bin/kubectl" &&
+        printf '#!/bin/sh\nexec "$@"\n' | install /dev/stdin "$root/usr/local/bin/sudo" &&
+        cp build/images/busybox.tar "$root/root/" && create_subnets
 }
 
-# new_machine NAME [ADDRESS]: a running machine with the package installed. Without an address it has no network.
-new_machine() {
+# new_machine NAME [ADDRESS]: a running machine with the package installed, or the suite ends. Without an address it has no network.
+new_machine() { prerequisite "the machine $1 starts and installs the package" make_machine "$@"; }
+make_machine() {
     local root=$MACHINES/$1
     ADDRESS[$1]=${2:-}
-    rm -rf --one-file-system "$root"
-    cp -al "$MACHINES/base" "$root"
+    rm -rf --one-file-system "$root" && cp -al "$MACHINES/base" "$root" || return
     echo "$1" >"$root/etc/hostname"
     echo "127.0.0.1 localhost" >"$root/etc/hosts"
     : >"$root/etc/resolv.conf"
@@ -151,7 +152,7 @@ power_on() {
             bash -c "$(declare -f boot)"'; boot "$@"' boot "$MACHINES/$1" "${all[@]}"
     ) >"$MACHINES/$1.console" 2>&1 </dev/null &
     disown
-    eventually 30 has_booted "$1" || cat "$MACHINES/$1.console"
+    eventually 30 has_booted "$1" || { cat "$MACHINES/$1.console" && return 1; }
 }
 
 first_process() { pgrep -x -P "$(cat "$MACHINES/$1.parent")" systemd; }

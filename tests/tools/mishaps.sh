@@ -1,8 +1,6 @@
 # shellcheck shell=bash disable=SC2034
 # Sourced after tests/tools/machines.sh: what can happen to a machine that nobody looks after, and checks that its cluster is whole.
-# `at` names the control plane that kubectl runs on.
-at=
-k() { on "$at" skiff kubectl --request-timeout=10s "$@"; }
+KUBECTL_FLAGS=(--request-timeout=10s)
 CLOCK_VARIABLES=(LD_PRELOAD=/usr/lib/chaos-clock.so CHAOS_CLOCKS=/etc/clocks)
 DAY=86400
 YEAR=$((365 * DAY))
@@ -10,7 +8,8 @@ YEAR=$((365 * DAY))
 # unattended_machine NAME ADDRESS: a machine whose Skiff services have a clock of their own. containerd keeps the real one.
 unattended_machine() {
     local root=$MACHINES/$1
-    new_machine "$@" || return
+    prerequisite "the library for wrong clocks builds" make -s SAN= build/lib/chaos-clock.so
+    new_machine "$@"
     mkdir -p "$root/etc/clocks" "$root/etc/systemd/system/skiff-.service.d"
     cp build/lib/chaos-clock.so "$root/usr/lib/" || return
     printf '[Service]\nEnvironment=%s\n' "${CLOCK_VARIABLES[*]}" >"$root/etc/systemd/system/skiff-.service.d/clock.conf"
@@ -21,12 +20,8 @@ unattended_machine() {
 start_machines() {
     local machine
     at=${1%=*}
-    make -s SAN= build/lib/chaos-clock.so >"$MACHINES.log" 2>&1 && prepare_machines >>"$MACHINES.log" 2>&1 && for machine; do
-        unattended_machine "${machine%=*}" "${machine#*=}" >>"$MACHINES.log" 2>&1 || break
-    done && on "${machine%=*}" test -x /usr/bin/skiff && return
-    fail "the machines install the package" "$(tail -n 20 "$MACHINES.log")"
-    finish
-    exit 1
+    prepare_machines
+    for machine; do unattended_machine "${machine%=*}" "${machine#*=}"; done
 }
 
 # shift_clock SECONDS MACHINE...: their clocks are now so far from the real one.

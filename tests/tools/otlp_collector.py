@@ -6,12 +6,13 @@ With OTLP_DECODER=official, OpenTelemetry's own classes (the package opentelemet
 request too, and one on which the two decoders disagree is refused.
 """
 import collections
-import http.server
 import json
 import os
 import sys
 import threading
 import time
+
+from http_server import Handler, Server
 
 
 def fields(data):
@@ -76,12 +77,11 @@ def decode_officially(request):
                    "start": span.start_time_unix_nano, "end": span.end_time_unix_nano}
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
+class Collector(Handler):
     lock = threading.Lock()
 
     def do_POST(self):
-        request = self.rfile.read(int(self.headers["Content-Length"]))
+        request = self.read_body()
         while os.path.exists(sys.argv[2] + ".hang"):
             time.sleep(0.1)
         assert (self.path, self.headers["Content-Type"]) == ("/v1/traces", "application/x-protobuf")
@@ -90,18 +90,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
         with self.lock, open(sys.argv[2], "a") as lines, open(sys.argv[2] + ".raw", "ab") as raw:
             lines.write("".join(json.dumps({**span, "authorization": self.headers["Authorization"]}) + "\n" for span in spans))
             raw.write(request)
-        self.send_response(200)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-
-    def log_message(self, *_):
-        pass
+        self.reply(200, headers={"Content-Type": "application/x-protobuf"})
 
 
 if len(sys.argv) != 3:
     print(__doc__)
     sys.exit(sys.argv[1:] != ["--help"])
 address, port = sys.argv[1].rsplit(":", 1)
-server = http.server.ThreadingHTTPServer((address, int(port)), Handler)
+server = Server(Collector, address, int(port))
 open(sys.argv[2], "a").close()
 server.serve_forever()

@@ -7,11 +7,11 @@ import os
 import random
 import struct
 import subprocess
-import time
 from pathlib import Path
-from typing import Callable, Iterator, TypeVar
+from typing import Iterator, TypeVar
 
 import report
+from waiting import wait_for
 
 T = TypeVar("T")
 CLUSTER = Path("build/cluster").absolute()
@@ -22,7 +22,6 @@ EXT4_GOING_FLAGS_NOLOGFLUSH = 2
 # The image file outlives a host's power cut, so flushes need not reach this machine's disk.
 MOUNT_OPTIONS = "loop,data=writeback,noauto_da_alloc,noinit_itable,barrier=0"
 NEVER_SYNCED = ["var/lib/kubelet/pods/**/*", "var/log/pods/**/*", "var/lib/cni/results/*", "var/lib/cni/networks/*/*"]
-PATIENCE = int(os.environ.get("PATIENCE", "4"))
 
 
 def run(*command: str | Path, stdin: str = "") -> str:
@@ -30,15 +29,6 @@ def run(*command: str | Path, stdin: str = "") -> str:
     if done.returncode:
         raise RuntimeError(f"{' '.join(map(str, command))}: {done.stderr.strip()}")
     return done.stdout
-
-
-def wait_for(what: str, condition: Callable[[], T | None], seconds: float = 30) -> T:
-    deadline = time.monotonic() + seconds * PATIENCE
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"gave up waiting for {what}")
-        time.sleep(0.1)
-    return result
 
 
 def process_ids() -> list[int]:

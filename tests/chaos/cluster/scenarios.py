@@ -20,12 +20,7 @@ T = TypeVar("T")
 
 def retry(attempt: Callable[[], T]) -> T:
     """Returns the first result that is true."""
-    def try_once() -> T | None:
-        with contextlib.suppress(Unavailable):
-            return attempt()
-        return None
-
-    return hosts.wait_for("the API", try_once)
+    return hosts.wait_for("the API", attempt, retry_on=(Unavailable,))
 
 
 def running(client: Client) -> set[str]:

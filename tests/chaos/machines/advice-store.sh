@@ -4,10 +4,11 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/advice.sh
 . tests/tools/recovery.sh
-at=one
 data=/var/lib/etcd-lite/data
-{ make -s SAN= build/lib/chaos-clock.so && prepare_machines strace && unattended_machine one 192.0.2.10 &&
-    unattended_machine two 192.0.2.20 && unattended_machine three 192.0.2.30; } >"$MACHINES.log" 2>&1
+prepare_machines strace
+unattended_machine one 192.0.2.10
+unattended_machine two 192.0.2.20
+unattended_machine three 192.0.2.30
 lose_data() { on "$1" sh -ec "systemctl stop skiff-etcd-lite; rm -r $data/member; systemctl start --no-block skiff-etcd-lite"; }
 store_call() {
     on one sh -c 'cd /etc/kubernetes/pki && curl -sf --cacert etcd-ca.crt --cert apiserver-etcd-client.crt --key apiserver-etcd-client.key \

@@ -49,11 +49,10 @@ try_component() {
 }
 
 echo 'addons: {flow: true, ingress: false, dns: false}' >"$MACHINES.yaml"
-if ! { prepare_machines && new_machine one 192.0.2.10 && install -D "$MACHINES.yaml" "$SETTINGS" && on one skiff init; } >"$MACHINES.log" 2>&1; then
-    fail "a machine is set up" "$(tail -n 20 "$MACHINES.log")"
-    finish
-    exit 1
-fi
+prepare_machines
+new_machine one 192.0.2.10
+install -D "$MACHINES.yaml" "$SETTINGS"
+prerequisite "a machine is set up" on one skiff init
 cp "$SETTINGS" "$MACHINES/settings"
 for component in ${COMPONENTS:-scheduler controller-manager flow kube-proxy kubelet apiserver etcd-lite}; do
     try_component "$component"

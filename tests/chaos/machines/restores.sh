@@ -6,10 +6,10 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/tools/mishaps.sh
 . tests/tools/changes.sh
 . tests/tools/recovery.sh
-at=one
 root=$MACHINES/one
 data=/var/lib/etcd-lite/data
-{ prepare_machines strace && new_machine one 192.0.2.10; } >"$MACHINES.log" 2>&1
+prepare_machines strace
+new_machine one 192.0.2.10
 must "init" on one skiff init --disable ingress,dns
 must "a write" write a
 must "a backup" on one skiff backup /root/a.tar.gz

@@ -32,7 +32,7 @@ docker() {
     done
     [[ $* != 'kill skiff-1' ]] || eval "$(grep -o 'kubectl config set-cluster[^`]*' docs/tutorials/three-nodes.md)"
 }
-export -f with_machines ssh scp docker eventually waiting_for pause
+export -f with_machines ssh scp docker eventually prerequisite waiting_for pause
 export PACKAGE PATH=$PWD/build/tools:$PATH
 
 check "the page works when it is pasted" type_page "$MACHINES" 'Or start three virtual machines' 'Run the demo on three nodes' \

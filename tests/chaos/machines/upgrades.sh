@@ -5,11 +5,10 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/tools/machines.sh
 . tests/tools/mishaps.sh
 . tests/tools/changes.sh
-at=one
-prepare_machines >"$MACHINES.log" 2>&1 || cat "$MACHINES.log"
+prepare_machines
 earlier=${EARLIER_PACKAGE:-$PACKAGE}
-PACKAGE=$earlier new_machine one 192.0.2.10 >/dev/null
-PACKAGE=$earlier new_machine two 192.0.2.20 >/dev/null
+PACKAGE=$earlier new_machine one 192.0.2.10
+PACKAGE=$earlier new_machine two 192.0.2.20
 must "init" on one skiff init --disable ingress
 must "a worker joins" join_cluster two
 must "and runs a pod" start_pod web two Always 0

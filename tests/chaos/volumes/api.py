@@ -1,17 +1,17 @@
 """The test's own API client. It bypasses the proxy, so it gets no faults."""
 import http.client
 import json
-import os
 import ssl
 import threading
 import time
 from typing import Any, Callable, Iterator
 
+import waiting
 from model import WORK
+from waiting import PATIENCE
 
 Object = dict[str, Any]
 PORT = 6443
-PATIENCE = int(os.environ.get("PATIENCE", "4"))
 NETWORK_ERRORS = (OSError, http.client.HTTPException)
 CERTIFICATE, KEY = WORK / "tls.crt", WORK / "tls.key"
 NAMESPACED = {"Pod", "PersistentVolumeClaim", "ConfigMap", "Service", "Shop"}
@@ -55,12 +55,6 @@ def path_of(kind: str, name: str = "") -> str:
 
 def connect(timeout: float | None) -> http.client.HTTPSConnection:
     return http.client.HTTPSConnection("127.0.0.1", PORT, timeout=timeout, context=ssl.create_default_context(cafile=CERTIFICATE))
-
-
-def server_tls() -> ssl.SSLContext:
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(CERTIFICATE, KEY)
-    return context
 
 
 def request(method: str, path: str, body: Object | None = None) -> Object | None:
@@ -126,23 +120,9 @@ def watch(kind: str) -> Iterator[tuple[str, Object]]:
 
 
 def wait_for(what: str, condition: Callable[[], Any]) -> None:
-    deadline = time.monotonic() + 60 * PATIENCE
-    failure = None
-    while time.monotonic() < deadline:
-        try:
-            if condition():
-                return
-        except Failed as error:
-            failure = error
-        time.sleep(0.05)
-    raise TimeoutError(f"gave up waiting for {what}") from failure
+    waiting.wait_for(what, condition, 60, retry_on=(Failed,))
 
 
 def holds_soon(condition: Callable[[], Any]) -> bool:
     """For a step that goes on in either case."""
-    deadline = time.monotonic() + 0.5
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(0.02)
-    return True
+    return bool(waiting.eventually(condition, 0.5 / PATIENCE, pause=0.02))

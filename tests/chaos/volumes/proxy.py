@@ -1,6 +1,5 @@
 """A proxy between one program and the apiserver. It delays watches and requests, refuses requests and loses replies."""
 import http.client
-import http.server
 import json
 import time
 import urllib.parse
@@ -8,22 +7,10 @@ import urllib.parse
 import api
 import history
 import model
+from http_server import Handler, Server, server_tls
 
 HOP_HEADERS = {"connection", "content-length", "transfer-encoding", "date", "server"}
 REFUSAL = json.dumps({"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "InternalError", "code": 500, "message": "injected"}).encode()
-
-
-class Server(http.server.ThreadingHTTPServer):
-    """Serves HTTPS on a free port of loopback."""
-    request_queue_size = 512
-
-    def __init__(self, handler: type) -> None:
-        super().__init__(("127.0.0.1", 0), handler)
-        self.socket = api.server_tls().wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
-        history.in_background(self.serve_forever)
-
-    def handle_error(self, *_) -> None:
-        """Clients and the apiserver are killed all the time."""
 
 
 class Proxy(Server):
@@ -31,16 +18,18 @@ class Proxy(Server):
         self.client = client
         self.held_until: dict[str, float] = {}  # the watches of each resource
         self.writes_held_until = self.cut_until = 0.0
-        self.writes: set[Handler] = set()  # those under way
-        super().__init__(Handler)
+        self.writes: set[Relay] = set()  # those under way
+        super().__init__(Relay, tls=server_tls(api.CERTIFICATE, api.KEY))
+        self.start()
+
+    def handle_error(self, *_) -> None:
+        """Clients and the apiserver are killed all the time."""
 
     def recover(self) -> None:
         self.held_until, self.writes_held_until, self.cut_until = {}, 0, 0
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
+class Relay(Handler):
     server: Proxy
 
     def handle(self) -> None:
@@ -51,10 +40,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.upstream.close()
             self.server.writes.discard(self)
 
-    def log_message(self, *_) -> None:
-        pass
-
-    def reply(self, status: int, headers: list[tuple[str, str]], body: bytes | None) -> None:
+    def pass_on(self, status: int, headers: list[tuple[str, str]], body: bytes | None) -> None:
         self.send_response_only(status)
         for name, value in headers:
             if name.lower() not in HOP_HEADERS:
@@ -64,7 +50,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body or b"")
 
     def relay_watch(self, resource: str, response: http.client.HTTPResponse) -> None:
-        self.reply(response.status, response.getheaders(), None)
+        self.pass_on(response.status, response.getheaders(), None)
         while events := response.read1():
             while time.monotonic() < max(self.server.held_until.get(resource, 0), self.server.cut_until):
                 time.sleep(0.02)
@@ -76,14 +62,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
             history.note(f"{self.server.client}: {self.command} {self.path}: {outcome}")
 
     def relay(self) -> None:
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        body = self.read_body()
         url = urllib.parse.urlsplit(self.path)
         if time.monotonic() < self.server.cut_until:
             raise ConnectionAbortedError
         if model.happens(model.weather.refusal):
             history.counts["refused requests"] += 1
             self.note("refused")
-            self.reply(500, [("Content-Type", "application/json")], REFUSAL)
+            self.reply(500, REFUSAL)
             return
         if self.command != "GET":
             self.server.writes.add(self)
@@ -104,6 +90,6 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 raise ConnectionAbortedError
         if self.command != "GET" or response.status == 403:
             self.note(response.status)
-        self.reply(response.status, response.getheaders(), answer)
+        self.pass_on(response.status, response.getheaders(), answer)
 
     do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = relay

@@ -6,7 +6,7 @@ NODE_IP=192.0.2.10
 ROOT=$MACHINES/node
 LOGS=$ROOT/root/logs
 SOCKET=/run/containerd/containerd.sock
-k() { on node kubectl --kubeconfig /etc/kubernetes/admin.conf --request-timeout=20s "$@"; }
+at=node KUBECTL_ON_MACHINE=(kubectl --kubeconfig /etc/kubernetes/admin.conf) KUBECTL_FLAGS=(--request-timeout=20s)
 kubeadm_phase() { on node /opt/kubernetes/kubeadm init phase "$@" --config /root/kubeadm.yaml; }
 store() {
     on node /opt/kubernetes/etcdctl --cacert /etc/kubernetes/pki/etcd/ca.crt --cert /etc/kubernetes/pki/etcd/healthcheck-client.crt \

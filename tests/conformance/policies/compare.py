@@ -1,41 +1,12 @@
 """compare.py OURS THEIRS PKI [SEED [CASES]]: each case is a namespace with a validating policy, a mutating policy or a webhook of its
 own, or several of them, in which Deployments are created, changed, scaled and deleted. Prints each answer in which the servers differ."""
-import base64, http.server, json, random, ssl, sys, threading
+import json, random, sys
 import cases
 from api_checks import Api, check, eventually, finish, named
+from http_server import start_webhook
 
 GROUP = "/apis/admissionregistration.k8s.io"
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
-
-
-class Hook(http.server.BaseHTTPRequestHandler):
-    """Allows all, with a warning that shows that it was asked."""
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-
-    def do_POST(self):
-        review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        review["response"] = {"uid": review.pop("request")["uid"], "allowed": True, "warnings": ["the webhook was asked"]}
-        body = json.dumps(review).encode()
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
-
-
-def start_hook(pki):
-    """Returns its clientConfig."""
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Hook)
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(f"{pki}/server.crt", f"{pki}/server.key")
-    server.socket = tls.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    with open(f"{pki}/ca.crt", "rb") as ca:
-        return {"url": f"https://127.0.0.1:{server.server_port}/", "caBundle": base64.b64encode(ca.read()).decode()}
 
 
 def comparable(answer):
@@ -114,7 +85,7 @@ def main():
     seed = int(sys.argv[4]) if len(sys.argv) > 4 else random.randrange(1 << 30)
     count = int(sys.argv[5]) if len(sys.argv) > 5 else 100
     print(f"seed {seed}")
-    both, client, r = Both(Api(ours, pki), Api(theirs, pki)), start_hook(pki), random.Random(seed)
+    both, client, r = Both(Api(ours, pki), Api(theirs, pki)), start_webhook(pki, lambda _: {"allowed": True, "warnings": ["the webhook was asked"]}), random.Random(seed)
     both.ask("POST", f"{RBAC}/clusterroles", named("jane", rules=[{"apiGroups": ["apps"], "resources": ["*"], "verbs": ["create", "patch", "delete"]}]))
     both.ask("POST", f"{RBAC}/clusterrolebindings",
              named("jane", roleRef={"kind": "ClusterRole", "name": "jane"}, subjects=[{"kind": "User", "name": "jane"}]))

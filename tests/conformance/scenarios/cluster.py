@@ -7,15 +7,14 @@ import shutil
 import subprocess
 import tempfile
 import threading
-import time
 from pathlib import Path
 
+import waiting
 from api import BROKEN, Api, at
 
 ROOT = Path(__file__).resolve().parents[3]
 OUTPUT = ROOT / "build/conformance/scenarios"
 MEMORY = "/dev/shm"  # `run` mounts a new one, which goes with its mount namespace
-PATIENCE = int(os.environ.get("PATIENCE", 4))
 SESSION_ID = re.compile(r"s\d{5}x")
 UNWATCHED = {"IPAddress", "FlowSchema", "PriorityLevelConfiguration", "APIService", "ValidatingAdmissionPolicy",
              "ValidatingAdmissionPolicyBinding", "ValidatingWebhookConfiguration", "MutatingWebhookConfiguration"}
@@ -31,15 +30,7 @@ def certificates():
 
 
 def wait_for(what, condition):
-    deadline = time.monotonic() + 30 * PATIENCE
-    while time.monotonic() < deadline:
-        try:
-            if value := condition():
-                return value
-        except BROKEN:
-            pass
-        time.sleep(0.1)
-    raise RuntimeError(f"timed out waiting for {what}")
+    return waiting.wait_for(what, condition, pause=0.1, retry_on=BROKEN)
 
 
 class ControlPlane:

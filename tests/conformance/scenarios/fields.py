@@ -1,11 +1,8 @@
 """Draws values for any field of any kind from the schema, so that no field is left out because nobody thought of it."""
 import copy
 import functools
-import sys
-from pathlib import Path
 
-sys.path.append(str(Path(__file__).parents[2] / "tools"))
-import schema_files  # noqa: E402
+import schema_files
 
 TYPES = schema_files.read_types()
 MINOR = 34

@@ -5,13 +5,12 @@ import os
 import re
 import shutil
 import subprocess
-import time
 from typing import Any, Callable, Iterator
 
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
+from waiting import eventually
 
-PATIENCE = int(os.environ.get("PATIENCE", "4"))
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--hide-scrollbars",
          "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
@@ -31,10 +30,7 @@ def page_server(*flags: str) -> Iterator[str]:
 
 
 def wait_for(condition: Callable[[], Any], seconds: int = 20) -> Any:
-    deadline = time.monotonic() + seconds * PATIENCE
-    while not (result := condition()) and time.monotonic() < deadline:
-        time.sleep(0.2)
-    return result
+    return eventually(condition, seconds, pause=0.2)
 
 
 class Browser:

@@ -8,7 +8,8 @@ from pathlib import Path
 
 from selenium.webdriver.common.keys import Keys
 
-from browser import PATIENCE, Browser, page_server, wait_for
+from browser import Browser, page_server, wait_for
+from waiting import PATIENCE
 
 NS = os.environ["NS"]
 CONTROL_PLANES = ["cp-1", "cp-2", "cp-3"]

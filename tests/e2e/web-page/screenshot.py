@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=tests/tools /usr/bin/python3 -B
 """Makes docs/flow.png from the demo in a fresh sandbox. Run it from the top directory, with KUBECONFIG
 set. It needs pngquant; the picture looks best with Debian's fonts-inter."""
 import argparse

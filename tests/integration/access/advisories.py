@@ -1,17 +1,15 @@
 """advisories.py API DIRECTORY: see advisories.sh. Every address that is connected to belongs to a server of this test."""
 import base64
-import contextlib
 import http.client
-import http.server
 import json
 import pathlib
 import socket
 import ssl
 import subprocess
 import sys
-import threading
 
 from api_checks import Api, check, check_equal, eventually, finish, named
+from http_server import Handler, Server, server_tls
 
 URL, WORK = sys.argv[1], pathlib.Path(sys.argv[2])
 PKI, API_PORT, OWN_ADDRESS = WORK / "pki", int(URL.rpartition(":")[2]), "192.0.2.10"
@@ -45,31 +43,20 @@ def send(connection, method, path, headers=None, body=None):
     return response, response.read().decode()
 
 
-class Kubelet(http.server.BaseHTTPRequestHandler):
+class Kubelet(Handler):
     """Records the paths that it is asked for, answers with `status`, and keeps the connection open."""
-    protocol_version, paths, status = "HTTP/1.1", [], 200
+    paths, status = [], 200
 
     def do_GET(self):
         Kubelet.paths.append(self.path.partition("?")[0])
-        self.send_response_only(200 if self.path == "/elsewhere" else Kubelet.status)
-        self.send_header("Location", f"https://{OWN_ADDRESS}:{self.server.server_port}/elsewhere")
-        self.send_header("Content-Length", "0")
-        self.end_headers()
+        elsewhere = f"https://{OWN_ADDRESS}:{self.server.server_port}/elsewhere"
+        self.reply(200 if self.path == "/elsewhere" else Kubelet.status, headers={"Location": elsewhere})
 
     do_POST = do_GET
 
-    def handle(self):
-        with contextlib.suppress(OSError):
-            super().handle()
-
 
 def start_kubelet():
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(PKI / "kubelet.crt", PKI / "server.key")
-    server = http.server.ThreadingHTTPServer(("0.0.0.0", 0), Kubelet)
-    server.socket = tls.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    return server.server_port
+    return Server(Kubelet, "0.0.0.0", tls=server_tls(PKI / "kubelet.crt", PKI / "server.key")).start().server_port
 
 
 def set_kubelet(address=OWN_ADDRESS, status=200):

@@ -18,4 +18,4 @@ CP_APISERVER_FLAGS=(--token-auth-file="$CP_DIR/tokens.csv" --v=10)
 control_plane_member 0
 control_plane_apiserver 0
 eventually 20 "${CURL[@]}" -fo /dev/null "$API/readyz" || exit 1
-PYTHONPATH=tests/tools /usr/bin/python3 -B tests/integration/access/advisories.py "$API" "$CP_DIR"
+/usr/bin/python3 -B tests/integration/access/advisories.py "$API" "$CP_DIR"

@@ -1,16 +1,14 @@
 """guards.py API PKI: see guards.sh. No controller runs, so objects stay as they are written."""
 import base64
-import http.server
 import json
 import pathlib
-import ssl
 import sys
-import threading
 import time
 
 from api_checks import Api, check, check_becomes, check_equal, eventually, finish, named
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, utils
+from http_server import start_webhook
 
 api, PKI = Api(*sys.argv[1:3]), pathlib.Path(sys.argv[2])
 CORE, APPS, BUDGETS = "/api/v1/namespaces/x", "/apis/apps/v1/namespaces/x", "/apis/policy/v1/namespaces/x/poddisruptionbudgets"
@@ -264,26 +262,16 @@ def test_deletions():
     expect("the refused object is still there", api.ask("GET", f"{MAPS}/precious"), 200)
 
 
-class Converter(http.server.BaseHTTPRequestHandler):
+def convert(request):
     """Each version calls the one field by its own name."""
-
-    def do_POST(self):
-        review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        request = review.pop("request")
-        wanted = request["desiredAPIVersion"]
-        for item in request["objects"]:
-            item.update({"apiVersion": wanted, wanted[-2:]: item.pop(item["apiVersion"][-2:])})
-        review["response"] = {"uid": request["uid"], "result": {"status": "Success"}, "convertedObjects": request["objects"]}
-        body = json.dumps(review).encode()
-        self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+    wanted = request["desiredAPIVersion"]
+    for item in request["objects"]:
+        item.update({"apiVersion": wanted, wanted[-2:]: item.pop(item["apiVersion"][-2:])})
+    return {"result": {"status": "Success"}, "convertedObjects": request["objects"]}
 
 
 def test_deletion_by_converted_field():
-    server, tls = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Converter), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(PKI / "server.crt", PKI / "server.key")
-    server.socket = tls.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    client = {"url": f"https://127.0.0.1:{server.server_port}", "caBundle": base64.b64encode((PKI / "ca.crt").read_bytes()).decode()}
+    client = start_webhook(PKI, convert)
     api.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", named("things.a.example", spec={
         "group": "a.example", "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"},
         "conversion": {"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": client}},

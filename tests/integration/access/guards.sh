@@ -10,4 +10,4 @@ control_plane_prepare "$(mktemp -d)" "${SKIFF_TEST_PORT:-26420}"
 control_plane_member 0
 control_plane_apiserver 0
 eventually 20 "${CURL[@]}" -fo /dev/null "$API/readyz" || exit 1
-PYTHONPATH=tests/tools /usr/bin/python3 -B tests/integration/access/guards.py "$API" "$CP_DIR/pki"
+/usr/bin/python3 -B tests/integration/access/guards.py "$API" "$CP_DIR/pki"

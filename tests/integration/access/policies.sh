@@ -6,4 +6,4 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/tools/control-plane.sh
 trap 'control_plane_stop; rm -rf "$CP_DIR"' EXIT
 CP_SINGLE=1 control_plane_start "$(mktemp -d)" "${SKIFF_TEST_PORT:-25700}" || exit 1
-PYTHONPATH=tests/tools python3 -B tests/integration/access/policies.py "$API" "$CP_DIR/pki"
+python3 -B tests/integration/access/policies.py "$API" "$CP_DIR/pki"

@@ -5,7 +5,6 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
 root=$MACHINES/one
-k() { on one skiff kubectl "$@"; }
 give_up() { on one journalctl -n 60; finish; exit; }
 stored_secret() { # name
     local pki=$root/etc/kubernetes/pki
@@ -13,13 +12,14 @@ stored_secret() { # name
         --dial-timeout=30s --command-timeout=30s get --print-value-only "/registry/secrets/default/$1" | tr -c '[:print:]' .
 }
 
-{ prepare_machines && new_machine one 192.0.2.10; } >"$MACHINES.log" 2>&1 ||
-    { fail "the machine installs the package" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
+prepare_machines
+new_machine one 192.0.2.10
 . tests/integration/access/security/confinement.sh
 
 echo "-- two control planes and a worker"
 timeout=--timeout=$((30 * PATIENCE))s
-{ new_machine two 192.0.2.20 && new_machine worker 192.0.2.30; } >>"$MACHINES.log" 2>&1
+new_machine two 192.0.2.20
+new_machine worker 192.0.2.30
 start_cluster() {
     echo 'nodeRegistration: {enabled: false}' | tee "$MACHINES"/{one,two}/root/settings.yaml
     on one skiff init --config /root/settings.yaml --disable ingress,dns "$timeout" &&

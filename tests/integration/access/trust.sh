@@ -10,4 +10,4 @@ build/bin/controller-manager --kubeconfig="$KUBECONFIG" --leader-elect=false --s
     --root-ca-file="$CP_DIR/pki/ca.crt" 2>"$CP_DIR/controllers.log" \
     --controllers=kube-apiserver-serving-clustertrustbundle-publisher-controller,podcertificaterequest-cleaner-controller &
 CP_PIDS+=($!)
-PYTHONPATH=tests/tools /usr/bin/python3 -B tests/integration/access/trust.py "$API" "$CP_DIR/pki" "https://127.0.0.1:$CP_PORT" || { tail -n 30 "$CP_DIR/controllers.log"; exit 1; }
+/usr/bin/python3 -B tests/integration/access/trust.py "$API" "$CP_DIR/pki" "https://127.0.0.1:$CP_PORT" || { tail -n 30 "$CP_DIR/controllers.log"; exit 1; }

@@ -4,7 +4,7 @@
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh
-KUBECTL=$(tests/tools/kubectl)
+. tests/tools/kubectl.sh
 WORK=$(mktemp -d)
 PORT=24720
 trap 'control_plane_stop; rm -rf "$WORK"' EXIT
@@ -16,7 +16,7 @@ CP_APISERVER_FLAGS=(--proxy-client-cert-file="$WORK/front-proxy.crt" --proxy-cli
 control_plane_start "$WORK/cp" 24700 || { fail "the control plane starts"; finish; exit; }
 SERVICES=/apis/apiregistration.k8s.io/v1/apiservices FISH=/apis/fish.example/v1
 AGGREGATED='Accept: application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
-k() { "$KUBECTL" --cache-dir="$(mktemp -d -p "$WORK")" "$@"; }
+KUBECTL_FLAGS=(--cache-dir=/dev/null) # discovery changes all the time
 available() { api_get "$SERVICES/$1" '.status.conditions[0] | "\(.status) \(.reason): \(.message)"'; }
 register() { # group, version, more of the spec
     api_apply "$SERVICES/$2.$1" "{apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: {name: $2.$1},

@@ -9,4 +9,4 @@ cd "$(dirname "$0")/../../.." || exit 1
 PEER_GATES=$LATER_GATES emulate_peer
 trap 'control_plane_stop; rm -rf "$CP_DIR"' EXIT
 CP_SINGLE=1 control_plane_start "$(mktemp -d)" "${SKIFF_TEST_PORT:-26900}" || exit 1
-PYTHONPATH=tests/tools python3 -B tests/integration/api/apply/replay.py "$API" "$CP_DIR/pki" "${@:-tests/integration/api/apply/answers.json.gz}"
+python3 -B tests/integration/api/apply/replay.py "$API" "$CP_DIR/pki" "${@:-tests/integration/api/apply/answers.json.gz}"

@@ -17,7 +17,7 @@ eventually 20 "${CURL[@]}" -fo /dev/null "$API/readyz" || exit 1
 mkfifo "$CP_DIR/start"
 (read -r _ <"$CP_DIR/start" && control_plane_apiserver 1 && trap 'kill "${CP_APISERVER[1]}"' TERM && wait) &
 second=$!
-PYTHONPATH=tests/tools python3 -B tests/integration/api/foreign-values/checks.py "$API" "$API2" "https://127.0.0.1:$CP_PORT" "$CP_DIR"
+python3 -B tests/integration/api/foreign-values/checks.py "$API" "$API2" "https://127.0.0.1:$CP_PORT" "$CP_DIR"
 status=$?
 kill "$second"
 exit $status

@@ -7,4 +7,4 @@ cd "$(dirname "$0")/../../.." || exit 1
 WORK=$(mktemp -d)
 trap 'control_plane_stop; rm -rf "$WORK"' EXIT
 CP_SINGLE=1 control_plane_start "$WORK/cp" 25900 || tail -n 20 "$WORK"/cp/*.log
-PYTHONPATH=tests/tools python3 -B tests/integration/api/forms.py "$API" "$CP_DIR/pki"
+python3 -B tests/integration/api/forms.py "$API" "$CP_DIR/pki"

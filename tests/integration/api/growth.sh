@@ -21,4 +21,4 @@ END
 chmod +x "$WORK/apiserver"
 CP_SINGLE=1 CP_APISERVER_PROGRAM=$WORK/apiserver control_plane_start "$WORK/cp" 35700 || tail -n 20 "$WORK"/cp/*.log
 disown "${CP_APISERVER[1]}" # the test ends it
-PYTHONPATH=tests/tools python3 -B tests/integration/api/growth/measure.py "$API" "$API2" "$CP_DIR/pki" "$WORK" "${CP_APISERVER[1]}" "$@"
+python3 -B tests/integration/api/growth/measure.py "$API" "$API2" "$CP_DIR/pki" "$WORK" "${CP_APISERVER[1]}" "$@"

@@ -16,4 +16,4 @@ eventually 20 "${CURL[@]}" -fo /dev/null "$API/readyz" || exit 1
 save_command() { printf '%s\n' "$@" >"$CP_DIR/command"; }
 CP_LAUNCHER=save_command control_plane_apiserver 1
 wait $!
-PYTHONPATH=tests/tools python3 -B tests/integration/api/loading/checks.py "$API" "$API2" "$CP_PORT" "$CP_DIR"
+python3 -B tests/integration/api/loading/checks.py "$API" "$API2" "$CP_PORT" "$CP_DIR"

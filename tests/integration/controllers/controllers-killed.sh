@@ -13,4 +13,4 @@ manager=${BIN:-build/bin}/controller-manager
 "$manager" --kubeconfig="$KUBECONFIG" --leader-elect=false --secure-port=0 --controllers=garbagecollector,pvc-protection 2>"$CP_DIR/collector.log" &
 CP_PIDS+=($!)
 read -ra seeds <<<"${SEEDS:-1}"
-PYTHONPATH=tests/tools python3 -B tests/integration/controllers/controllers-killed.py "$API" "$CP_DIR" "$manager" "${seeds[@]}" || { tail -n 30 "$CP_DIR/killed.log"; exit 1; }
+python3 -B tests/integration/controllers/controllers-killed.py "$API" "$CP_DIR" "$manager" "${seeds[@]}" || { tail -n 30 "$CP_DIR/killed.log"; exit 1; }

@@ -14,7 +14,7 @@ for program in scheduler controller-manager; do
     "build/bin/$program" --kubeconfig="$KUBECONFIG" --leader-elect=false --secure-port=0 "$flag" 2>"$CP_DIR/$program.log" &
     CP_PIDS+=($!)
 done
-phase() { PYTHONPATH=tests/tools python3 -B tests/integration/controllers/devices/older.py "$API" "$CP_DIR/pki" "$1"; }
+phase() { python3 -B tests/integration/controllers/devices/older.py "$API" "$CP_DIR/pki" "$1"; }
 
 check "devices are allocated and freed with the API of 1.35" phase before
 control_plane_kill "${CP_APISERVER[@]}"

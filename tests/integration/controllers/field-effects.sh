@@ -12,4 +12,4 @@ CP_PIDS+=($!)
 build/bin/controller-manager --kubeconfig="$KUBECONFIG" --leader-elect=false --secure-port=0 2>"$CP_DIR/controllers.log" \
     --controllers=persistentvolume-binder-controller,resourcequota-controller,disruption-controller,job-controller &
 CP_PIDS+=($!)
-PYTHONPATH=tests/tools python3 -B tests/integration/controllers/field-effects.py "$API" "$CP_DIR/pki"
+python3 -B tests/integration/controllers/field-effects.py "$API" "$CP_DIR/pki"

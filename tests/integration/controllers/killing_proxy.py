@@ -1,24 +1,24 @@
 """Runs a controller-manager behind a proxy that kills it at one of its writes, before or after the API has it, and starts the next."""
-import http.server, json, subprocess, threading
+import json, subprocess, threading
 from api_checks import Api
+from http_server import Handler, Server
 
 
-class Life(http.server.ThreadingHTTPServer):
+class Life(Server):
     """One process and its way to the API. The write number `fatal` is its last."""
-    request_queue_size = 64
 
     def __init__(self, url, pki, fatal, lands):
-        super().__init__(("127.0.0.1", 0), Relay)
-        self.url, self.pki, self.writes_left, self.lands = url, pki, fatal, lands
+        super().__init__(Relay)
+        self.api_url, self.pki, self.writes_left, self.lands = url, pki, fatal, lands
         self.under_way, self.dead, self.changed = 0, False, threading.Condition()
 
     def start(self, command, folder):
         with open(f"{folder}/killed.kubeconfig", "w") as config:
-            json.dump({"clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{self.server_port}"}}], "users": [{"name": "u", "user": {}}],
+            json.dump({"clusters": [{"name": "c", "cluster": {"server": self.url}}], "users": [{"name": "u", "user": {}}],
                        "contexts": [{"name": "x", "context": {"cluster": "c", "user": "u"}}], "current-context": "x"}, config)
         with open(f"{folder}/killed.log", "a") as log:
             self.process = subprocess.Popen([*command, f"--kubeconfig={config.name}"], stderr=log)
-        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
+        super().start(poll_seconds=0.02)
 
     def admit_write(self):
         with self.changed:
@@ -51,16 +51,10 @@ class Life(http.server.ThreadingHTTPServer):
             super().handle_error(request, client_address)
 
 
-class Relay(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-
+class Relay(Handler):
     def setup(self):
         super().setup()
-        self.api = Api(self.server.url, self.server.pki).http
-
-    def log_message(self, *_):
-        pass
+        self.api = Api(self.server.api_url, self.server.pki).http
 
     def ask_api(self, body=None):
         self.api.request(self.command, self.path, body, {name: self.headers[name] for name in ("Accept", "Content-Type") if name in self.headers})
@@ -83,7 +77,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
         length = int(self.headers.get("Content-Length", 0))
         body = self.rfile.read(length)
         if "/events" in self.path:  # they decide nothing
-            self.wfile.write(b"HTTP/1.1 201 Created\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+            self.reply(201, body)
         elif len(body) == length and self.server.admit_write():
             try:
                 answer = self.ask_api(body)

@@ -19,4 +19,4 @@ for version in 1.35 1.37; do
     build/bin/scheduler --config="$CP_DIR/$version.yaml" --emulated-version=$version --secure-port=0 2>"$CP_DIR/scheduler-$version.log" &
     CP_PIDS+=($!)
 done
-PYTHONPATH=tests/tools python3 -B tests/integration/controllers/pod-resize.py "$CP_DIR/pki" "$API2" "$API"
+python3 -B tests/integration/controllers/pod-resize.py "$CP_DIR/pki" "$API2" "$API"

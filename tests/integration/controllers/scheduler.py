@@ -1,7 +1,8 @@
 """scheduler.py API DIRECTORY PROGRAM PORT. The extenders are a server of this test, on loopback."""
-import atexit, base64, http.server, json, ssl, subprocess, sys, threading
+import atexit, base64, json, subprocess, sys
 from api_checks import Api, check, check_becomes, check_equal, eventually, finish, named
 from storage_capacity import check_storage_capacity, create_storage
+from http_server import Handler, Server, server_tls
 
 url, directory, program, port = sys.argv[1:]
 pki = f"{directory}/pki"
@@ -37,28 +38,16 @@ VERBS = {
 }
 
 
-class Extender(http.server.BaseHTTPRequestHandler):
-    def do_POST(self):
-        received[self.path] = request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        body = json.dumps(VERBS[self.path](request)).encode() if self.path in VERBS else b""
-        self.send_response(200 if body else 500)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
+class Extender(Handler):
+    protocol_version = "HTTP/1.0"
 
-    def log_message(self, *_):
-        pass
+    def do_POST(self):
+        received[self.path] = request = self.read_json()
+        self.reply(*([200, VERBS[self.path](request)] if self.path in VERBS else [500]))
 
 
 def serve(secure):
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Extender)
-    if secure:
-        tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=f"{pki}/ca.crt")
-        tls.load_cert_chain(f"{pki}/server.crt", f"{pki}/server.key")
-        tls.verify_mode, tls.verify_flags = ssl.CERT_REQUIRED, tls.verify_flags & ~ssl.VERIFY_X509_STRICT
-        server.socket = tls.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    return f"{'https' if secure else 'http'}://127.0.0.1:{server.server_port}"
+    return Server(Extender, tls=server_tls(f"{pki}/server.crt", f"{pki}/server.key", f"{pki}/ca.crt") if secure else None).start().url
 
 
 def extender(prefix, resource, **more):

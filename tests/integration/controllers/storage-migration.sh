@@ -13,4 +13,4 @@ sed s/nobody.crt/controllers.crt/ "$pki/nobody.kubeconfig" >"$pki/controllers.ku
 "${BIN:-build/bin}/controller-manager" --kubeconfig="$pki/controllers.kubeconfig" --leader-elect=false --secure-port=0 \
     --controllers=storage-version-migrator-controller 2>"$CP_DIR/controllers.log" &
 CP_PIDS+=($!)
-PYTHONPATH=tests/tools python3 -B tests/integration/controllers/storage-migration.py "$API" "$pki" "https://127.0.0.1:$CP_PORT" || { tail -n 30 "$CP_DIR/controllers.log"; exit 1; }
+python3 -B tests/integration/controllers/storage-migration.py "$API" "$pki" "https://127.0.0.1:$CP_PORT" || { tail -n 30 "$CP_DIR/controllers.log"; exit 1; }

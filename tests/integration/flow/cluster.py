@@ -1,7 +1,6 @@
 """Runs a case in the sandbox, in a namespace of its own."""
 import base64
 import json
-import os
 import re
 import shlex
 import subprocess
@@ -9,9 +8,9 @@ import tempfile
 import time
 from pathlib import Path
 
+import waiting
 from manifests import thing
-
-PATIENCE = int(os.environ.get("PATIENCE", "4"))
+from waiting import PATIENCE
 
 
 class Failure(Exception):
@@ -34,13 +33,8 @@ def items(case, kinds):
 
 
 def eventually(attempt, seconds=45):
-    deadline = time.monotonic() + seconds * PATIENCE
-    while time.monotonic() < deadline:
-        try:
-            return attempt()
-        except Failure:
-            time.sleep(3)
-    return attempt()
+    """Returns the result of the first attempt that raises no Failure."""
+    return waiting.eventually(lambda: [attempt()], seconds, pause=3, retry_on=(Failure,))[0]
 
 
 def require(condition, problem):

@@ -55,6 +55,25 @@ verdict false with_sums_of program 1 '1 passed, 0 failed'
 verdict false with_sums_of program 0 '1 passed, 1 failed'
 verdict false with_sums_of program 0 1
 
+sets_variable() { variable=changed; }
+prerequisite what sets_variable
+check_equal "a prerequisite runs in the suite's own shell" changed "$variable"
+suite_with() { prerequisite "the set-up" "$@"; echo "the suite goes on"; }
+check_fails "one that fails shows its output" '\| no space left' suite_with program 1 '' 'no space left'
+check_lacks "and ends the suite" 'goes on' echo "$LAST_OUTPUT"
+check_fails "also if it is part of another one" '\| no space left' suite_with prerequisite inner program 1 'no space left'
+
+# A checkout whose kubectl was never downloaded.
+machines_without_kubectl() {
+    . tests/tools/machines.sh
+    build_or_copy() { mkdir -p "$MACHINES/$1" && touch "$MACHINES/$1/skiff_1.deb"; }
+    MACHINES=$work/machines
+    mkdir -p "$work/checkout/build/images" && cd "$work/checkout" && touch build/images/busybox.tar && prepare_machines
+    echo "the suite goes on"
+}
+check_fails "a suite with machines ends if there is no kubectl to copy" 'cannot stat .*/kubectl' machines_without_kubectl
+check_lacks "before its first check" 'goes on' echo "$LAST_OUTPUT"
+
 # The forms are in a data file, where the lint check does not look by itself.
 while read -r kind form; do
     printf '%b\n' "$form" >"$work/form"

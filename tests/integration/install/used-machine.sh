@@ -57,7 +57,7 @@ use_other_runtimes() {
     mkdir -p "$root$top" && cp -a "$top/." "$root$top" && cp -a "$RUNTIMES"/* "$root/usr/local/bin/" && as_root 'containerd --version'
 }
 
-make_laptop >"$MACHINES.log" 2>&1 || { fail "a machine with Docker and a compiler" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
+prerequisite "a machine with Docker and a compiler" make_laptop
 step_furnish || { finish; exit; }
 [ -z "${RUNTIMES:-}" ] || use_other_runtimes
 (($#)) || set -- up way_out proxy down init reset

@@ -4,12 +4,11 @@
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
-k() { on one skiff kubectl "$@"; }
 root=$MACHINES/one
 report=$root/root/skiff-report.txt
 
-set_up() { prepare_machines && new_machine one 192.0.2.10; }
-check "a machine installs the package" set_up || { finish; exit; }
+prepare_machines
+new_machine one 192.0.2.10
 check_output "a machine without a cluster writes a report too" 'not part of a cluster' on one skiff status --report -
 mkdir -p "$root/etc/kubernetes"
 cat >"$root/etc/kubernetes/skiff.yaml" <<'YAML'

@@ -5,12 +5,11 @@
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
-k() { on one skiff kubectl "$@"; }
 status_lines() { on one skiff status || true; }
 resize() { on one mount -o "remount,size=$2" "$1"; }
 
-{ prepare_machines && new_machine one 192.0.2.10; } >"$MACHINES.log" 2>&1 ||
-    { fail "a machine installs the package" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
+prepare_machines
+new_machine one 192.0.2.10
 cat >"$MACHINES/one/root/skiff.yaml" <<'YAML'
 containerd: {root: /images/not/there/yet}
 nodeRegistration:

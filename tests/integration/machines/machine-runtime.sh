@@ -6,7 +6,6 @@
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
-k() { on one skiff kubectl "$@"; }
 root=$MACHINES/one
 CONFIG=/etc/kubernetes/containerd.toml
 break_program() { printf '#!/bin/sh\necho unknown version specified >&2\nexit 1\n' | install /dev/stdin "$root/usr/local/bin/$1"; }
@@ -20,8 +19,8 @@ starts() {
     k wait "pod/$1" --for=condition=Ready --timeout=$((20 * PATIENCE))s || { k events --for "pod/$1"; return 1; }
 }
 
-{ prepare_machines runc && new_machine one 192.0.2.10; } >"$MACHINES.log" 2>&1 ||
-    { fail "a machine installs the package" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
+prepare_machines runc
+new_machine one 192.0.2.10
 if [[ ${CONTAINERD:-} == 2 ]]; then
     tests/conformance/build runtimes && install build/conformance/runtimes/bin/{containerd,ctr} "$root/usr/bin/" || exit 1
     on one systemctl start containerd

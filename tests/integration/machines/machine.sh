@@ -4,12 +4,12 @@
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
-k() { on Edge skiff kubectl "$@"; }
+at=Edge
 root=$MACHINES/Edge
 export ETCDCTL_COMMAND_TIMEOUT=$((10 * PATIENCE))s
 
-prepare_machines >"$MACHINES.log" 2>&1 && new_machine Edge 192.0.2.10 >>"$MACHINES.log" 2>&1 ||
-    { fail "a machine installs the package" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
+prepare_machines
+new_machine Edge 192.0.2.10
 check_output "systemd is its first process" '^systemd$' on Edge cat /proc/1/comm
 
 echo "-- mistakes change nothing"
@@ -223,7 +223,7 @@ check_empty "and leaves no other file" find "$root"/{etc,usr,var/lib} -path '*sk
 cut_power Edge
 
 echo "-- restore onto a new machine that has no network"
-new_machine spare >/dev/null
+new_machine spare
 head -c 2000 "$MACHINES/cluster.tar.gz" >"$MACHINES/spare/root/cluster.tar.gz"
 check_fails "half a backup is refused" 'is damaged' typed spare "Restore"
 check_empty "and changes nothing" traces spare
@@ -244,7 +244,7 @@ cut_power spare
 
 echo "-- an external etcd"
 etcd --data-dir "$MACHINES/etcd" --listen-client-urls http://192.0.2.1:2379 --advertise-client-urls http://192.0.2.1:2379 >"$MACHINES/etcd.log" 2>&1 &
-new_machine small 192.0.2.11 >/dev/null
+new_machine small 192.0.2.11
 echo 'etcd: {external: {endpoints: ["http://192.0.2.1:2379"]}}' >"$MACHINES/small/root/etcd.yaml"
 check "init uses it, here without add-ons" on small skiff init --config /root/etcd.yaml --disable dns,ingress,storage,loadBalancer
 check_output "the node is stored there" '^/registry/minions/small$' etcdctl --endpoints 192.0.2.1:2379 get --prefix --keys-only /registry/minions

@@ -5,15 +5,13 @@
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
-at=one
-k() { on $at skiff kubectl "$@"; }
 joins() { on "$1" sh -c "${*:2}"; }
 
-start() {
-    prepare_machines && new_machine one 192.0.2.10 && new_machine two 192.0.2.20 && new_machine three 198.51.100.30 &&
-        new_machine Far 198.51.100.40
-}
-start >"$MACHINES.log" 2>&1 || { fail "the machines install the package" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
+prepare_machines
+new_machine one 192.0.2.10
+new_machine two 192.0.2.20
+new_machine three 198.51.100.30
+new_machine Far 198.51.100.40
 check "init" on one skiff init --disable ingress || { finish; exit; }
 as_worker=$(grep -m 1 'skiff join' <<<"$LAST_OUTPUT")
 as_control_plane=$(grep 'skiff join.*--control-plane' <<<"$LAST_OUTPUT")
@@ -70,7 +68,7 @@ check_fails "status says what is wrong" '^PROBLEM +store +one does not answer' o
 check_fails "a control plane may not leave the rest without a majority" 'no majority' on two skiff leave --yes
 
 echo "-- it comes back with an empty disk"
-new_machine one 192.0.2.10 >/dev/null
+new_machine one 192.0.2.10
 check "and joins under its old name" joins one "$(on two skiff token create --control-plane)"
 check_output "with all data" 'after-the-cut' on one skiff kubectl get configmaps
 check_fails "a restore is refused while other control planes run" 'control plane at .* still runs' on one sh -c 'skiff restore --yes $(skiff backup)'

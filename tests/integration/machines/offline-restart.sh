@@ -6,7 +6,6 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/tools/machines.sh
 TIMEOUT=--timeout=$((24 * PATIENCE))s
 SAVED=/var/lib/kubelet/skiff-offline
-k() { on one skiff kubectl "$@"; }
 ctr() { on site ctr --address /run/skiff/containerd/containerd.sock --namespace k8s.io "$@"; }
 running() { # prints the container of a pod
     ctr tasks list | awk '$3 == "RUNNING" {print $1}' |
@@ -40,8 +39,7 @@ all_is_saved() {
         grep -c 'dns-offline.*"ready":true' | grep -qx 3 && routes_are_saved
 }
 set_up() {
-    prepare_machines && new_machine one 192.0.2.10 && new_machine site 198.51.100.20 && on one skiff init "$TIMEOUT" &&
-        on site sh -c "$(on one skiff token create) $TIMEOUT" && import_busybox one && import_busybox site &&
+    on one skiff init "$TIMEOUT" && on site sh -c "$(on one skiff token create) $TIMEOUT" && import_busybox one && import_busybox site &&
         k apply -f - <tests/e2e/gateway/definitions.yaml && create_certificate shop && create_certificate unused &&
         k apply -f - <tests/integration/machines/offline-restart/objects.yaml && k wait pods --all --for=condition=Ready "$TIMEOUT" &&
         k apply -f - <tests/integration/machines/offline-restart/routes.yaml
@@ -50,6 +48,9 @@ show_logs_and_finish() {
     [ "$FAILED" = 0 ] || on site sh -c 'journalctl -b -n 60 -u skiff-kubelet -u skiff-kube-proxy -u skiff-agent; tail /run/skiff/local-pods/* /var/log/pods/*offline*/*/*'
     finish
 }
+prepare_machines
+new_machine one 192.0.2.10
+new_machine site 198.51.100.20
 set_up >"$MACHINES.log" 2>&1 || { fail "the cluster runs the pods" "$(tail -n 20 "$MACHINES.log")"; show_logs_and_finish; exit; }
 
 echo "-- saving"

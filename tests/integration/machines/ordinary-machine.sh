@@ -4,7 +4,7 @@
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
-k() { on one skiff kubectl --request-timeout=10s "$@"; }
+KUBECTL_FLAGS=(--request-timeout=10s)
 run() { on one sh -ec "$1"; }
 put() { on one sh -c 'cat >"$0.new" && mv "$0.new" "$0"' "$1"; }
 AUDIT_LOG=/var/log/kubernetes/audit.log
@@ -13,8 +13,8 @@ is_audited() { k get configmap "$1" --ignore-not-found && on one grep -q "config
 apiserver_pid() { on one systemctl show -P MainPID skiff-apiserver; }
 look_up() { k exec talker -- nslookup -type=a -timeout=$((10 * PATIENCE)) "$1.test."; }
 
-{ prepare_machines && new_machine one 192.0.2.10; } >"$MACHINES.log" 2>&1 ||
-    { fail "a machine installs the package" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
+prepare_machines
+new_machine one 192.0.2.10
 put /etc/fstab <<'TABLE'
 /usr  /usr     none  bind,ro
 /var  /var     none  bind,noexec,nosuid,nodev

@@ -33,9 +33,8 @@ choose_actions() {
 read -ra actions <<<"${ACTIONS:-}"
 [ ${#actions[@]} -gt 0 ] || choose_actions
 echo "-- seed $seed: ${actions[*]}"
-if ! { prepare_machines && PACKAGE=${FIRST_PACKAGE:-$PACKAGE} new_machine one 192.0.2.10; } >"$MACHINES.log" 2>&1; then
-    must "a machine installs the package" sh -c "tail -n 20 '$MACHINES.log'; false"
-fi
+prepare_machines
+PACKAGE=${FIRST_PACKAGE:-$PACKAGE} new_machine one 192.0.2.10
 lay_out one
 set_up_cluster
 for action in "${actions[@]}"; do

@@ -7,12 +7,11 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/integration/network/kernel/checks.sh
 HIDDEN=$MACHINES/one/etc/hidden-features
 on_node() { on one "$@"; }
-k() { on one skiff kubectl "$@"; }
 init() { on one sh -c "skiff init --disable ingress $DUAL_STACK --timeout=$((24 * PATIENCE))s"; }
 filter_bridge() { on one ip link set cni0 type bridge nf_call_iptables "$1" nf_call_ip6tables "$1"; }
 
-{ prepare_machines && new_machine one 192.0.2.10; } >"$MACHINES.log" 2>&1 ||
-    { fail "the machine installs the package" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
+prepare_machines
+new_machine one 192.0.2.10
 on one ip address add 2001:db8::10/64 dev eth0 nodad
 on one sysctl -qew net.bridge.bridge-nf-call-{ip,ip6}tables=0
 cc -D_GNU_SOURCE -shared -fPIC -o "$MACHINES/one/usr/lib/hide_features.so" tests/integration/network/kernel/hide_features.c

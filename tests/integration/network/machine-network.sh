@@ -7,14 +7,14 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/tools/machines.sh
 HERE=tests/integration/network/machine-network
 TIMEOUT=--timeout=$((24 * PATIENCE))s
-k() { on one skiff kubectl "$@"; }
 follow_advice() { on "$1" sh -ec "$(grep -E '^ +(iptables|nft) ' <<<"$2" | sort -u)"; }
 set_resolver() { printf '%s\n' "$@" | on one sh -c 'cat >/etc/resolv.new && mv /etc/resolv.new /etc/resolv.conf'; }
 look_up() { k exec "$1" -- timeout 5 nslookup -type=a "${2:-nas}.home.test."; }
 start_pod() { k run "$1" --image="$BUSYBOX" --overrides="{\"spec\": {${2:-}}}" -- sleep 1000 && k wait "pod/$1" --for=condition=Ready --timeout=60s; }
 
-{ prepare_machines && new_machine one 192.0.2.10 && new_machine two 198.51.100.20; } >"$MACHINES.log" 2>&1 ||
-    { fail "the machines install the package" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
+prepare_machines
+new_machine one 192.0.2.10
+new_machine two 198.51.100.20
 nft -f - <<'NFT'
 table ip router {
     set outside { type ipv4_addr . inet_service; flags dynamic; }

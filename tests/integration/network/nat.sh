@@ -7,7 +7,6 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/tools/machines.sh
 . tests/tools/nat.sh
 TIMEOUT=--timeout=$((24 * PATIENCE))s
-k() { on "${at:-one}" skiff kubectl "$@"; }
 start_pod() {
     import_busybox "$1" && k run "$1" --image="$BUSYBOX" --overrides="{\"spec\": {\"nodeName\": \"$1\"}}" -- \
         sh -c "echo started on $1 | tee /tmp/index.html; exec httpd -f -p 8080 -h /tmp" && k wait "pod/$1" --for=condition=Ready "$TIMEOUT"
@@ -22,7 +21,7 @@ set_up() {
         new_machine shop 192.168.1.50 && add_nat_router shop-router lan198 198.51.100.3 192.168.1.1 to-shop &&
         forward_public_addresses lan198 '203.0.113.10 : 192.0.2.10, 203.0.113.11 : 192.0.2.11'
 }
-set_up >"$MACHINES.log" 2>&1 || { fail "the machines install the package" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
+prerequisite "the machines install the package" set_up
 
 echo "-- joining"
 check_fails "--address points to --public-address" 'use --public-address' on one skiff init --address 203.0.113.10

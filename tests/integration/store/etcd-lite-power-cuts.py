@@ -14,16 +14,15 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
-import power_cut  # noqa: E402
+import power_cut
+import waiting
+from waiting import PATIENCE
 
 PROGRAM = os.environ.get("BUILD", "build") + "/bin/etcd-lite"
 PORT = int(os.environ.get("TEST_PORT", 24400))
-PATIENCE = int(os.environ.get("PATIENCE", 4))
 WORK = Path(tempfile.mkdtemp(prefix="power-cuts."))
 running = []
 
@@ -41,16 +40,10 @@ def value_of(key, size):
 
 
 def wait_for(what, condition):
-    end = time.monotonic() + 15 * PATIENCE
-    while True:
-        try:
-            if result := condition():
-                return result
-        except (OSError, http.client.HTTPException):
-            pass
-        if time.monotonic() > end:
-            raise Failure(f"timed out waiting for {what}")
-        time.sleep(0.01)
+    try:
+        return waiting.wait_for(what, condition, 15, pause=0.01, retry_on=(OSError, http.client.HTTPException))
+    except TimeoutError as error:
+        raise Failure(str(error)) from error
 
 
 class Member:

@@ -3,4 +3,5 @@
 # suite: tier=quick seconds=43 covers=etcd-lite
 [ "${1:-}" != --help ] || { sed -n '2s/^# //p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
+. tests/lib.sh
 exec python3 tests/integration/store/etcd-lite-power-cuts.py "$@"

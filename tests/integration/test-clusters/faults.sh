@@ -11,7 +11,7 @@ ln -s "$(realpath "$KUBECTL")" "$work/kubectl"
 PATH=$work:$PATH
 under_rules() { "$SKIFF" test --controllers=serviceaccount --faults $here/rules.yaml "$@"; }
 
-PYTHONPATH=tests/tools add_checks_of under_rules --fault-log "$work/log" -- python3 -B $here/kinds.py
+add_checks_of under_rules --fault-log "$work/log" -- python3 -B $here/kinds.py
 check_equal "every kind is in the log" '429 500 conflict lost-reply restart slow watch-end watch-expire watch-lag' \
     "$(awk -F '[ ]' '{sub(":", "", $2); print $2}' "$work/log" | sort -u | xargs)"
 check_fails "a failed command gets the seed" 'failed under 1 fault, with --seed 7' under_rules --seed 7 --fault-log "$work/log" -- kubectl create configmap lost

@@ -3,9 +3,6 @@
 
 CLONE=/home/newcomer/skiff
 
-# set_up WHAT FUNCTION...: as `check`, but in this shell.
-set_up() { if "${@:2}" &>"$root.setup.log"; then pass "$1"; else fail "$1" "$(tail -n 20 "$root.setup.log")"; finish; exit; fi; }
-
 # make_bare_root RELEASE [PACKAGE...]
 make_bare_root() {
     mkdir -p "${root%/*}"

@@ -5,7 +5,6 @@ These are a name server, a web server, an HTTP proxy, and Docker's registry with
 team/web. DIRECTORY has their certificate and key, and gets the file `ready`. Every name in .example resolves, except hidden.example,
 which only the proxy can reach."""
 import base64
-import http.server
 import json
 import select
 import socket
@@ -19,6 +18,8 @@ import threading
 import time
 import urllib.request
 from pathlib import Path
+
+from http_server import Handler, Server, server_tls
 
 if len(sys.argv) != 3:
     print(__doc__)
@@ -65,13 +66,12 @@ def token(actions):
     return (text + b"." + encode(subprocess.check_output(["openssl", "dgst", "-sha256", "-sign", KEY], input=text))).decode()
 
 
-class Web(http.server.BaseHTTPRequestHandler):
+class Web(Handler):
+    protocol_version, logs_requests = "HTTP/1.0", True
+
     def do_GET(self):
         body = json.dumps({"token": token(["pull"])}) if self.path.startswith("/token") else f"the web sees {self.client_address[0]}\n"
-        self.send_response(200)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body.encode())
+        self.reply(200, body)
 
     def do_CONNECT(self):
         with socket.create_connection((ADDRESS, int(self.path.rpartition(":")[2]))) as target:
@@ -83,10 +83,6 @@ class Web(http.server.BaseHTTPRequestHandler):
                 if not (data := source.recv(65536)):
                     return
                 other[source].sendall(data)
-
-
-class DualStackServer(http.server.ThreadingHTTPServer):
-    address_family = socket.AF_INET6
 
 
 def start_registry():
@@ -125,11 +121,8 @@ def push(path):
 
 
 def main():
-    tokens = DualStackServer(("::", 8443), Web)
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(CERTIFICATE, KEY)
-    tokens.socket = context.wrap_socket(tokens.socket, server_side=True)
-    for server in (tokens, DualStackServer(("::", 80), Web), socketserver.UDPServer((ADDRESS, 53), NamesOverUdp),
+    tokens = Server(Web, "::", 8443, server_tls(CERTIFICATE, KEY))
+    for server in (tokens, Server(Web, "::", 80), socketserver.UDPServer((ADDRESS, 53), NamesOverUdp),
                    socketserver.ThreadingTCPServer((ADDRESS, 53), NamesOverTcp)):
         threading.Thread(target=server.serve_forever, daemon=True).start()
     registry = start_registry()

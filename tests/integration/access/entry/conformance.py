@@ -1,11 +1,11 @@
 """Requirements of Kubernetes' current conformance tests that need no kubelet. ../newer-conformance.sh provides the address and kubectl."""
-import http.server
 import json
 import os
 import re
 import subprocess
 
-from harness import API_PORT, FOLDER, PKI, apiserver, ask, check, in_background, wait_for, write
+from harness import API_PORT, FOLDER, PKI, apiserver, ask, check, wait_for, write
+from http_server import Handler, Server
 
 CORE, SLICES = "/api/v1/namespaces/default", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
 RBAC, ADDRESS = "/apis/rbac.authorization.k8s.io/v1", "192.0.2.7"
@@ -74,18 +74,17 @@ def check_endpoint_slices():
     check("a slice without ports can be patched and replaced", must(path, patched, "PUT")["metadata"]["annotations"], {"a": "b"})
 
 
-class Echo(http.server.BaseHTTPRequestHandler):
+class Echo(Handler):
+    protocol_version = "HTTP/1.0"
+
     def do_GET(self):
-        self.send_response_only(200)
-        self.send_header("Seen", f"{self.command} {self.path}")
-        self.send_header("Content-Length", 0)
-        self.end_headers()
+        self.reply(200, headers={"Seen": f"{self.command} {self.path}"})
 
     do_HEAD = do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = do_TRACE = do_GET
 
 
 def check_proxies():
-    in_background(http.server.ThreadingHTTPServer((ADDRESS, 3000), Echo).serve_forever)
+    Server(Echo, ADDRESS, 3000).start()
     service("first", {"pod": "first"})
     wait_for(lambda: ask(CORE + "/services/first/proxy/").status == 200)
     methods = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"]

@@ -1,15 +1,12 @@
 """Servers of other people: the certificates that real operators create, and an HTTPS server that can misbehave."""
 import base64
 import collections
-import contextlib
 import datetime
-import http.server
 import ipaddress
 import json
 import socket
 import ssl
 import struct
-import threading
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -17,6 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from harness import PKI, write
+from http_server import Handler, Server
 
 HOST = "hook.default.svc"
 Issued = collections.namedtuple("Issued", "certificate key pem")
@@ -130,13 +128,10 @@ def redirect(status, location):
     return lambda _: Reply(status, {"Location": location})
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version, disable_nagle_algorithm = "HTTP/1.1", True
-
+class Routes(Handler):
     def do_POST(self):
         path = self.path.split("?")[0]
-        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "null")
-        request = Request(self.command, body, self.headers, bool(self.connection.getpeercert()))
+        request = Request(self.command, self.read_json(), self.headers, bool(self.connection.getpeercert()))
         requests[path].append(request)
         answer = routes[path](request) if path in routes else Reply(404)
         self.close_connection = not self.server.keeps_connections  # clients repeat what fails on a kept connection
@@ -147,18 +142,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n" + json.dumps(answer.body).encode())
         elif answer is not CLOSE:
             reply = answer if isinstance(answer, Reply) else Reply(200, {}, json.dumps(answer))
-            self.send_response_only(reply.status)
-            headers = {"Content-Type": "application/json", "Content-Length": len(reply.body), **reply.headers}
-            for name, value in {**headers, "Connection": "close" if self.close_connection else "keep-alive"}.items():
-                self.send_header(name, value)
-            self.end_headers()
-            self.wfile.write(reply.body.encode())
+            self.reply(reply.status, reply.body, {**reply.headers, "Connection": "close" if self.close_connection else "keep-alive"})
 
     do_GET = do_POST
-
-    def handle(self):
-        with contextlib.suppress(OSError):
-            super().handle()
 
 
 def use_chain(context, chain):
@@ -173,8 +159,6 @@ def serve(chain, version=None, keeps_connections=False):
     if version:
         context.minimum_version = context.maximum_version = version
     use_chain(context, chain)
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
-    server.context, server.keeps_connections, server.url = context, keeps_connections, f"https://127.0.0.1:{server.server_port}"
-    threading.Thread(target=server.serve_forever, args=[3600], daemon=True).start()
+    server = Server(Routes, tls=context).start(poll_seconds=3600)
+    server.context, server.keeps_connections = context, keeps_connections
     return server

@@ -8,16 +8,16 @@ import concurrent.futures
 import contextlib
 import functools
 import http.client
-import http.server
 import json
 import os
 import pathlib
 import ssl
 import subprocess
 import sys
-import threading
-import time
 import traceback
+
+import waiting
+from http_server import Handler, Server, server_tls
 
 PROGRAM, FOLDER, STORE_PORT = sys.argv[1], pathlib.Path(sys.argv[2]), int(sys.argv[3])
 OURS = not PROGRAM.endswith("kube-apiserver")
@@ -46,12 +46,7 @@ def observe(what, value):
 
 
 def wait_for(condition):
-    end, pause = time.monotonic() + PATIENCE, 0.01
-    while not (value := condition()):
-        if time.monotonic() > end:
-            raise TimeoutError("the condition never held")
-        time.sleep(pause := min(pause * 1.5, 0.3))
-    return value
+    return waiting.wait_for("a condition", condition)
 
 
 def write(name, content):
@@ -144,26 +139,14 @@ calls = collections.defaultdict(list)
 Call = collections.namedtuple("Call", "body headers certificate")
 
 
-class Mock(http.server.BaseHTTPRequestHandler):
-    protocol_version, disable_nagle_algorithm = "HTTP/1.1", True
-
+class Mock(Handler):
     def do_POST(self):
-        path = self.path.split("?")[0]
-        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "null")
+        path, body = self.path.split("?")[0], self.read_json()
         calls[path].append(Call(body, self.headers, bool(self.connection.getpeercert())))
         answer = routes[path](body) if path in routes else 404
-        data = b"" if isinstance(answer, int) else (answer if isinstance(answer, str) else json.dumps(answer)).encode()
-        self.send_response_only(answer if isinstance(answer, int) else 200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", len(data))
-        self.end_headers()
-        self.wfile.write(data)
+        self.reply(*([answer] if isinstance(answer, int) else [200, answer]))
 
     do_GET = do_POST
-
-    def handle(self):
-        with contextlib.suppress(OSError):
-            super().handle()
 
 
 def webhook(name, answer):
@@ -183,14 +166,7 @@ def review_webhook(name, status_of):
 
 
 def start_mock():
-    context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=PKI / "ca.crt")
-    context.load_cert_chain(PKI / "server.crt", PKI / "server.key")
-    context.verify_mode = ssl.CERT_OPTIONAL
-    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    http.server.ThreadingHTTPServer.request_queue_size = 128
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", MOCK_PORT), Mock)
-    server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    Server(Mock, port=MOCK_PORT, tls=server_tls(PKI / "server.crt", PKI / "server.key", PKI / "ca.crt", ssl.CERT_OPTIONAL)).start()
 
 
 start_mock()

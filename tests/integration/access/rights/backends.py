@@ -1,45 +1,30 @@
 """What stands behind the apiserver: a pod, a kubelet and an aggregated API. All of them trust it, and record what they are asked."""
-import contextlib
-import http.server
-import json
 import posixpath
 import re
-import ssl
-import threading
 import urllib.parse
 
 import world
+from http_server import Handler, Server, server_tls
 
 Asked = []  # "backend METHOD path", until the reader empties it
 
 
-class Pod(http.server.BaseHTTPRequestHandler):
-    protocol_version, wbufsize = "HTTP/1.1", -1
+class Pod(Handler):
     HARMLESS = ()
 
     def respond(self):
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.read_body()
         while self.headers.get("Transfer-Encoding") and len(self.rfile.read(int(self.rfile.readline(), 16) + 2)) > 2:
             continue
         path, _, query = self.requestline.split()[1].partition("?")
         if self.command not in self.HARMLESS:
             Asked.append(f"{type(self).__name__.lower()} {self.command} {urllib.parse.unquote(path)}")
-        status, body = (400, {}) if self.headers.get("Upgrade") else self.answer(urllib.parse.unquote(path), query)
-        text = json.dumps(body).encode()
-        self.send_response_only(status)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(text)))
-        self.end_headers()
-        self.wfile.write(b"" if self.command == "HEAD" else text)
+        self.reply(*((400, {}) if self.headers.get("Upgrade") else self.answer(urllib.parse.unquote(path), query)))
 
     do_GET = do_HEAD = do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = do_TRACE = respond
 
     def answer(self, path, query):
         return 200, {}
-
-    def handle(self):
-        with contextlib.suppress(OSError):
-            super().handle()
 
 
 class Kubelet(Pod):
@@ -66,10 +51,6 @@ class Aggregated(Pod):
 
 
 def start(pki):
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(pki / "backend.crt", pki / "server.key")
+    tls = server_tls(pki / "backend.crt", pki / "server.key")
     for handler, port in (Pod, world.POD_PORT), (Kubelet, world.KUBELET_PORT), (Aggregated, world.AGGREGATED_PORT):
-        server = http.server.ThreadingHTTPServer((world.ADDRESS, port), handler)
-        if handler is not Pod:
-            server.socket = tls.wrap_socket(server.socket, server_side=True)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+        Server(handler, world.ADDRESS, port, None if handler is Pod else tls).start()

@@ -28,5 +28,5 @@ rights_start() {
 
 rights_run() {
     local script=tests/integration/access/rights/$1
-    PYTHONPATH=tests/tools /usr/bin/python3 -B "$script" "$API" "https://127.0.0.1:$CP_PORT" "$CP_DIR/pki" "${@:2}"
+    /usr/bin/python3 -B "$script" "$API" "https://127.0.0.1:$CP_PORT" "$CP_DIR/pki" "${@:2}"
 }

@@ -1,6 +1,6 @@
 """Two custom resources with the versions v1 and v2. A Gadget looks the same in both. A Widget's conversion webhook, which runs in this
 process, renames fields."""
-import base64, http.server, json, pathlib, ssl, threading
+import http_server
 
 GROUP = "example.com"
 V2_NAMES = {"size": "replicas", "color": "colour", "parts": "components"}
@@ -12,34 +12,10 @@ def converted(widget, version):
     return {**widget, **spec, "apiVersion": version}
 
 
-class Webhook(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-
-    def do_POST(self):
-        review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        request = review.pop("request")
-        objects = [self.server.convert(o, request["desiredAPIVersion"]) for o in request["objects"]]
-        body = json.dumps({**review, "response": {"uid": request["uid"], "result": {"status": "Success"}, "convertedObjects": objects}}).encode()
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
-
-
 def start_webhook(pki, convert=converted):
     """Its clientConfig."""
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Webhook)
-    server.convert = convert
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(f"{pki}/server.crt", f"{pki}/server.key")
-    server.socket = tls.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    return {"url": f"https://127.0.0.1:{server.server_port}/", "caBundle": base64.b64encode(pathlib.Path(pki, "ca.crt").read_bytes()).decode()}
+    return http_server.start_webhook(pki, lambda request: {
+        "result": {"status": "Success"}, "convertedObjects": [convert(o, request["desiredAPIVersion"]) for o in request["objects"]]})
 
 
 def version(name, names):

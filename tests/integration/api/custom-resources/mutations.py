@@ -1,53 +1,34 @@
 """What a mutating webhook adds to a custom resource is validated as it is, and pruned afterwards."""
 import base64
-import http.server
 import json
 import pathlib
-import ssl
 import sys
-import threading
 
 from api_checks import check_equal, eventually, named
 from boats import ANYTHING, TEXT, Boats, api, content, refused, struct, version
+from http_server import start_webhook
 
 PKI = pathlib.Path(sys.argv[3])
 validated = []
 
 
-class Webhook(http.server.BaseHTTPRequestHandler):
-    """/mutate adds the members in the object's annotation "add", whose keys are JSON pointers. For the status it is "addstatus"."""
+def mutate(request):
+    """Adds the members in the object's annotation "add", whose keys are JSON pointers. For the status it is "addstatus"."""
+    members = json.loads(request["object"]["metadata"].get("annotations", {}).get("add" + request.get("subResource", ""), "{}"))
+    patch = json.dumps([{"op": "add", "path": path, "value": value} for path, value in members.items()])
+    return {"allowed": True, "patchType": "JSONPatch", "patch": base64.b64encode(patch.encode()).decode()}
 
-    def do_POST(self):
-        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["request"]
-        response = {"uid": request["uid"], "allowed": True}
-        if self.path.startswith("/mutate"):
-            members = json.loads(request["object"]["metadata"].get("annotations", {}).get("add" + request.get("subResource", ""), "{}"))
-            patch = json.dumps([{"op": "add", "path": path, "value": value} for path, value in members.items()])
-            response.update(patchType="JSONPatch", patch=base64.b64encode(patch.encode()).decode())
-        else:
-            validated.append(request["object"])
-        body = json.dumps({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response}).encode()
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
 
-    def log_message(self, *_):
-        pass
+def validate(request):
+    validated.append(request["object"])
+    return {"allowed": True}
 
 
 def register_webhooks(boats):
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Webhook)
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(PKI / "server.crt", PKI / "server.key")
-    server.socket = tls.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    for kind, path in ("mutating", "mutate"), ("validating", "validate"):
+    for kind, respond in ("mutating", mutate), ("validating", validate):
         api.must("POST", f"/apis/admissionregistration.k8s.io/v1/{kind}webhookconfigurations", named(boats.group, webhooks=[{
             "name": boats.group, "admissionReviewVersions": ["v1"], "sideEffects": "None",
-            "clientConfig": {"url": f"https://127.0.0.1:{server.server_port}/{path}",
-                             "caBundle": base64.b64encode((PKI / "ca.crt").read_bytes()).decode()},
+            "clientConfig": start_webhook(PKI, respond),
             "rules": [{"apiGroups": [boats.group], "apiVersions": ["*"], "resources": ["*/*"], "operations": ["CREATE", "UPDATE"]}]}]))
 
     def are_called():

@@ -15,6 +15,7 @@ import time
 import oversized
 import shapes
 from api_checks import check, finish
+from waiting import wait_for
 
 SMALL, LARGE = 100, 1000
 GROWTH_MAX = 16  # sorting grows fifteenfold
@@ -37,17 +38,9 @@ class Server:
         return answer.status, answer.read().decode(errors="replace")
 
 
-def wait_for(condition, what):
-    deadline = time.monotonic() + 120
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"timed out waiting for {what}"
-        time.sleep(0.01)
-    return result
-
-
 def when_served(measure, request):
     """Repeats a request until the server has seen the definition or the object that it needs."""
-    return wait_for(lambda: (result := measure(request))[0] != 404 and result, request.path)
+    return wait_for(request.path, lambda: (result := measure(request))[0] != 404 and result, pause=0.01)
 
 
 def heap_peak(request):
@@ -71,7 +64,7 @@ def read_profiles():
 
 def instructions(request):
     status, _ = counted.send(request)
-    return status, status != 404 and wait_for(read_profiles, "callgrind's file")
+    return status, status != 404 and wait_for("callgrind's file", read_profiles, pause=0.01)
 
 
 def prepare(request):

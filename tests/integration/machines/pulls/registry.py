@@ -14,19 +14,18 @@ import base64
 import collections
 import gzip
 import hashlib
-import http.server
 import io
 import json
 import subprocess
 import sys
 import tarfile
-import threading
 import time
 import urllib.parse
 from pathlib import Path
 
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import padding
+from http_server import Handler, Server
 
 DIRECTORY, ARCHIVE, NAMES = Path(sys.argv[1]), sys.argv[2], sys.argv[3:]
 STORE = DIRECTORY / "store/docker/registry/v2"
@@ -97,32 +96,28 @@ def token(names):
     return (text + b"." + encode(KEY.sign(text, padding.PKCS1v15(), hashes.SHA256()))).decode()
 
 
-class Tokens(http.server.BaseHTTPRequestHandler):
+class Tokens(Handler):
     def grant(self, login):
         if login and login not in PREFIXES:
             return self.send_error(403 if login.startswith("banned") else 401)
         granted = token([name for name in NAMES if login and name.startswith(PREFIXES[login])])
-        self.send_response(200)
-        self.end_headers()
-        self.wfile.write(json.dumps({"token": granted, "access_token": granted}).encode())
+        self.reply(200, {"token": granted, "access_token": granted})
 
     def do_GET(self):
         self.grant(base64.b64decode(self.headers.get("Authorization", "").removeprefix("Basic ")).decode())
 
     def do_POST(self):
-        form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
+        form = dict(urllib.parse.parse_qsl(self.read_body().decode()))
         self.grant(form.get("refresh_token") or f"{form.get('username')}:{form.get('password')}")
 
 
-class Blobs(http.server.BaseHTTPRequestHandler):
+class Blobs(Handler):
     def do_GET(self):
         digest = self.path.split("/")[-2]
         name, data = owners.get(digest, "-"), (STORE / "blobs/sha256" / digest[:2] / digest / "data").read_bytes()
         requests[name] += 1
         print(f"blob of {name} with credentials: {self.headers['Authorization']}\n", end="", flush=True)
-        self.send_response(200)
-        self.send_header("Content-Length", str(len(data)))
-        self.end_headers()
+        self.reply(200, headers={"Content-Type": "application/octet-stream", "Content-Length": len(data), "Connection": "close"})
         for start in range(0, len(data), 1 << 20):
             self.wfile.write(data[start:start + (1 << 20)])
             if name == "slow":
@@ -151,6 +146,5 @@ start_registry(5000, {"certificate": certificate, "key": str(DIRECTORY / "tls.ke
                {"auth": {"token": {"realm": "http://192.0.2.1:5002/", "service": "registry", "issuer": "test",
                                    "rootcertbundle": certificate}}})
 start_registry(5001, {}, {})
-http.server.ThreadingHTTPServer.request_queue_size = 200
-threading.Thread(target=http.server.ThreadingHTTPServer(("192.0.2.1", 5002), Tokens).serve_forever).start()
-http.server.ThreadingHTTPServer(("198.51.100.1", 5003), Blobs).serve_forever()
+Server(Tokens, "192.0.2.1", 5002).start()
+Server(Blobs, "198.51.100.1", 5003).serve_forever()

@@ -8,7 +8,6 @@ PASSWORD=$(printf 'x%.0s' {1..70})
 FILES=$MACHINES/registry
 root=$MACHINES/one
 CONTAINERD_ROOT=$root/var/lib/skiff/containerd
-k() { on one skiff kubectl "$@"; }
 ctr() { on one ctr --address /run/skiff/containerd/containerd.sock --namespace k8s.io "$@"; }
 
 install_containerd() {
@@ -18,7 +17,7 @@ install_containerd() {
 
 # start_with_registry KUBELET-FLAGS NAME...: the flags are a YAML map.
 start_with_registry() {
-    prepare_machines && new_machine one 192.0.2.10 && install_containerd && mkdir "$FILES" || return
+    install_containerd && mkdir "$FILES" || return
     openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=registry -addext subjectAltName=DNS:private.test,DNS:mirror.test \
         -keyout "$FILES/tls.key" -out "$FILES/tls.crt" && cp "$FILES/tls.crt" "$root/root/ca.pem" || return
     /usr/bin/python3 tests/integration/machines/pulls/registry.py "$FILES" build/images/busybox.tar "${@:2}" \
@@ -38,7 +37,8 @@ YAML
 }
 
 set_up() {
-    mkdir -p "$MACHINES"
+    prepare_machines
+    new_machine one 192.0.2.10
     start_with_registry "$@" >"$MACHINES.log" 2>&1 && return
     fail "a machine and its registries start" "$(tail -n 20 "$MACHINES.log" "$FILES/log")"
     finish

@@ -164,7 +164,7 @@ finish_leaving() {
 action_join_and_leave() {
     local role join
     pick role '' --control-plane
-    new_machine two 192.0.2.20 >>"$MACHINES.log" 2>&1
+    new_machine two 192.0.2.20
     lay_out two
     read -ra join < <(on one skiff token create ${role:+"$role"})
     first_attempt two "${join[@]}"
@@ -180,7 +180,7 @@ action_join_and_leave() {
 }
 
 action_lose_quorum() {
-    new_machine two 192.0.2.20 >>"$MACHINES.log" 2>&1
+    new_machine two 192.0.2.20
     must "a second control plane joins" on two sh -c "$(on one skiff token create --control-plane)"
     write_data
     must "and is lost" cut_power two

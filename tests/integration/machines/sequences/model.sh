@@ -4,7 +4,7 @@ newest=0 in_store=0
 backup_paths=() # backups, and the directories that restores set aside
 declare -A in_backup=()
 
-k() { on one skiff kubectl --request-timeout=$((10 * PATIENCE))s "$@"; }
+KUBECTL_FLAGS=("--request-timeout=$((10 * PATIENCE))s")
 
 deploy_application() {
     k apply -f - <<YAML

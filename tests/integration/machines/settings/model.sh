@@ -5,7 +5,7 @@ NAMESPACES=(default kube-system kube-public kube-node-lease ingress-nginx shop)
 USER_FILES=(/etc/mine /srv/{shared,private}/notes.txt /srv/shared/upgrade-notes.tar.gz /srv/docker /etc/kubernetes/pki/ca.{crt,key})
 newest=0
 
-k() { on one skiff kubectl --request-timeout=$((10 * PATIENCE))s "$@"; }
+KUBECTL_FLAGS=("--request-timeout=$((10 * PATIENCE))s")
 put() { on "$1" sh -c 'mkdir -p "${0%/*}" && cat >"$0.new" && mv "$0.new" "$0"' "$2"; } # machine, path
 applied_settings() { jq .applied.settings "$MACHINES/$target/etc/kubernetes/skiff-state.json"; }
 

@@ -37,13 +37,13 @@ pick_value() {
 }
 
 set_up_cluster() {
-    if ! { prepare_machines runc && new_machine one 192.0.2.10 && supply_ca; } >"$MACHINES.log" 2>&1; then
-        must "a machine installs the package" sh -c "tail -n 20 '$MACHINES.log'; false"
-    fi
+    prepare_machines runc
+    new_machine one 192.0.2.10
+    prerequisite "the machine gets its CA" supply_ca
     etcd --data-dir "$MACHINES/etcd" --listen-client-urls http://192.0.2.1:2379 --advertise-client-urls http://192.0.2.1:2379 >"$MACHINES/etcd.log" 2>&1 &
     must "init" on one skiff init
     if [ "$target" != one ]; then
-        new_machine "$target" 192.0.2.20 >>"$MACHINES.log" 2>&1
+        new_machine "$target" 192.0.2.20
         must "a second machine joins" on "$target" sh -c "$(on one skiff token create)"
     fi
     must "the image is imported" on "$target" skiff image /root/busybox.tar

@@ -4,9 +4,9 @@ Each operator gives every ConfigMap one Secret, and has one classic bug unless i
 import os
 import sys
 import threading
-import time
 
 from api import CONFIG_MAPS, SECRETS, Client, named, version_of
+from waiting import PATIENCE, eventually
 
 BUG_FOUND = 3
 MOMENT = 0.3  # seconds
@@ -94,10 +94,7 @@ def missed_deletion(correct, parents, children, memory):
 
 
 def wait_until(condition, seconds=120):
-    deadline = time.monotonic() + seconds
-    while not condition() and time.monotonic() < deadline:
-        time.sleep(0.005)
-    return time.monotonic() < deadline
+    return eventually(condition, seconds / PATIENCE, pause=0.005)
 
 
 def test(reconcile, correct):

@@ -1,12 +1,10 @@
 """The resource, custom and external metrics APIs, as aggregated APIs on loopback. They exist with `cluster: {metrics: true}`."""
-import http.server
-import json
-import ssl
 import threading
 from urllib.parse import parse_qs, unquote, urlsplit
 
 from api import DISCOVERY, at, timestamp
 from cluster import wait_for
+from http_server import Handler, Server, server_tls
 from session import Player
 
 VERSIONS = {"metrics.k8s.io": "v1beta1", "custom.metrics.k8s.io": "v1beta2", "external.metrics.k8s.io": "v1beta1"}
@@ -15,13 +13,7 @@ LISTS = {"metrics.k8s.io": "PodMetricsList", "custom.metrics.k8s.io": "MetricVal
 registration = threading.Lock()
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    wbufsize = -1
-
-    def log_message(self, *_):
-        pass
-
+class Adapter(Handler):
     def answer(self):
         url = urlsplit(self.path)
         _, group, version, _, namespace, *rest = unquote(url.path).split("/")[1:] + [""] * 5
@@ -38,12 +30,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         status, body = self.answer()
-        text = (body if status != 200 else json.dumps(body)).encode()
-        self.send_response(status)
-        self.send_header("Content-Type", "text/plain" if status != 200 else "application/json")
-        self.send_header("Content-Length", str(len(text)))
-        self.end_headers()
-        self.wfile.write(text)
+        self.reply(status, body, {} if status == 200 else {"Content-Type": "text/plain"})
 
 
 def discovered_groups(api):
@@ -52,14 +39,8 @@ def discovered_groups(api):
 
 
 def serve(cluster):
-    server, api = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler, bind_and_activate=False), cluster.api
-    server.cluster, server.request_queue_size, server.handle_error = cluster, 128, lambda *_: None
-    server.server_bind()
-    server.server_activate()
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(f"{cluster.pki}/server.crt", f"{cluster.pki}/server.key")
-    server.socket = tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    server, api = Server(Adapter, tls=server_tls(f"{cluster.pki}/server.crt", f"{cluster.pki}/server.key")).start(), cluster.api
+    server.cluster, server.handle_error = cluster, lambda *_: None
     api.must("POST", api.path("Service", "default"),
              {"metadata": {"name": "metrics"}, "spec": {"type": "ExternalName", "externalName": "localhost"}})
     for group, version in VERSIONS.items():

@@ -6,7 +6,7 @@ import time
 import grpc
 
 from api import at
-from cluster import PATIENCE
+from waiting import PATIENCE
 from session import Player
 
 from .containers import Containers

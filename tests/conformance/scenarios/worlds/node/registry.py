@@ -10,16 +10,15 @@ import base64
 import collections
 import functools
 import hashlib
-import http.server
 import io
 import json
 import platform
 import re
 import subprocess
 import tarfile
-import threading
 import time
 
+from http_server import Handler, Server
 from session import Player
 
 PRELOADED = ("localhost/pause:1", "app:1", "app:2")  # the first stays on loopback even if containerd refuses hosts.toml
@@ -48,7 +47,7 @@ def layer():
     return output.getvalue()
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
+class Pulls(Handler):
     def do_GET(self):
         name, kind, reference = re.match(r"/v2/(?:library/)?(.*)/(manifests|blobs)/([^?]*)", self.path).groups()
         image, registry = f"{name}:{reference}", self.server
@@ -61,31 +60,19 @@ class Handler(http.server.BaseHTTPRequestHandler):
             status, body = 200, registry.blobs[reference]
         else:
             status, body = (404, b"") if mode == "fail" or ":" in reference else (200, registry.manifest(image))
-        try:
-            self.send_response(status)
-            for header, value in {"Content-Type": MANIFEST if kind == "manifests" else "application/octet-stream",
-                                  "Content-Length": len(body), "Docker-Content-Digest": registry.store(body)["digest"],
-                                  "WWW-Authenticate": 'Basic realm="test"'}.items():
-                self.send_header(header, value)
-            self.end_headers()
-            self.wfile.write(body if self.command == "GET" else b"")
-        except ConnectionError:  # the pull was cancelled
-            pass
+        self.reply(status, body, {"Content-Type": MANIFEST if kind == "manifests" else "application/octet-stream",
+                                  "Docker-Content-Digest": registry.store(body)["digest"], "WWW-Authenticate": 'Basic realm="test"',
+                                  "Connection": "close"})  # so that stop() ends all pulls
 
     do_HEAD = do_GET
 
-    def log_message(self, *_):
-        pass
 
-
-class Registry(http.server.ThreadingHTTPServer):
-    request_queue_size = 100
-
+class Registry(Server):
     def __init__(self, port):
-        super().__init__(("127.0.0.1", port), Handler)
+        super().__init__(Pulls, port=port)
         self.blobs, self.modes, self.builds = {}, {}, collections.Counter()
         self.layer = self.store(layer(), "layer.v1.tar")
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        self.start()
 
     def store(self, content, kind=""):
         digest = "sha256:" + hashlib.sha256(content).hexdigest()

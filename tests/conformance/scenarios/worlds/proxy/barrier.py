@@ -3,7 +3,7 @@ changes in order, and waits until connections show that."""
 import threading
 import time
 
-from cluster import PATIENCE
+from waiting import PATIENCE
 
 from .network import ADDRESSES, FAMILIES, NODES, SERVER_PORTS
 
