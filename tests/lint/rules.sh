@@ -20,7 +20,10 @@ check "every unit test asserts something" tests/lint/assertions.py unit
 check "no shell check passes because its command fails" tests/lint/assertions.py shell
 defined_twice() { grep -ohE '^[a-z0-9_-]+\(\)' "$@" | sort | uniq -d; }
 check_empty "the steps of make test-kind, which share a shell, define no function twice" defined_twice tests/lib.sh tests/platform/kind/*.sh
-other_helpers() { grep -rnE '^ *k\(\)|BaseHTTPRequestHandle[r]' tests --exclude={kubectl.sh,http_server.py} --exclude-dir=flow; [ $? -eq 1 ]; }
+other_helpers() { # the applications in integration/flow run in pods
+    grep -rnE '^ *k\(\)|BaseHTTPRequestHandle[r]' tests --exclude={kubectl.sh,http_server.py} --exclude-dir=flow
+    [ $? -eq 1 ]
+}
 check "tests use the k of tools/kubectl.sh and the server of tools/http_server.py" other_helpers
 
 missing_files() { grep -hv '^#' "$@" | sort -u | comm -23 - <(all_files); }

@@ -66,7 +66,7 @@ check_fails "also if it is part of another one" '\| no space left' suite_with pr
 # A checkout whose kubectl was never downloaded.
 machines_without_kubectl() {
     . tests/tools/machines.sh
-    build_or_copy() { mkdir -p "$MACHINES/$1" && touch "$MACHINES/$1/skiff_1.deb"; }
+    build_or_copy() { mkdir -p "$MACHINES/$1/etc" && touch "$MACHINES/$1/skiff_1.deb"; }
     MACHINES=$work/machines
     mkdir -p "$work/checkout/build/images" && cd "$work/checkout" && touch build/images/busybox.tar && prepare_machines
     echo "the suite goes on"
