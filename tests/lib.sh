@@ -158,7 +158,8 @@ got:    $got"
 }
 
 # The pause before another try, after so many: they take processor time that others wait for.
-pause() { if [ "$1" -lt 8 ]; then sleep "0.$(($1 / 2 * 2 + 2))"; else sleep 1; fi; }
+# Benchmarks set POLL, a fixed pause in seconds.
+pause() { if [ -n "${POLL:-}" ]; then [ "$POLL" = 0 ] || sleep "$POLL"; elif [ "$1" -lt 8 ]; then sleep "0.$(($1 / 2 * 2 + 2))"; else sleep 1; fi; }
 
 eventually() {
     local end=$((SECONDS + $1 * PATIENCE)) tries=0

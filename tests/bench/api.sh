@@ -4,13 +4,15 @@
 # planes take a token (--token-auth-file).
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
+. tests/bench/figures.sh
 . tests/bench/lib.sh
 . tests/bench/cgroups.sh
 . tests/tools/control-plane.sh
 . tests/bench/against.sh
 build_earlier etcd-lite apiserver
-PORT=${PORT:-31300} WATCHERS=${WATCHERS:-1000} EVENTS=${EVENTS:-200}
+PORT=${PORT:-31300} WATCHERS=${WATCHERS:-$(sized 1000 10)} EVENTS=${EVENTS:-$(sized 200 10)} DURATION=$(sized 5 1) LISTED=$(sized 10000 600)
 work=$(mktemp -d)
+trap 'control_plane_stop 2>/dev/null; rm -rf "$work"' EXIT
 CP_DIR=$work/cp CP_PORT=$PORT CP_STORE=${STORE:-lite} API=https://127.0.0.1:$((PORT + 10))
 mkdir -p "$CP_DIR"
 token=$(openssl rand -hex 16)
@@ -83,21 +85,21 @@ fill() { # namespace, count: objects of 1 KB, by one curl with 32 connections
 count() { "${CURL[@]}" "$API/api/v1/namespaces/$1/configmaps?limit=1&resourceVersion=" | jq '(.items|length) + (.metadata.remainingItemCount // 0)'; }
 memory() { memory_mb "${CP_APISERVER[0]}"; }
 
-ROWS=("GET one object, consistent" "GET one object, resourceVersion=0" create update "patch (merge)" "LIST 500 of 10000 (limit=500)" "LIST all 10000")
+ROWS=("GET one object, consistent" "GET one object, resourceVersion=0" create update "patch (merge)" "LIST 500 of $LISTED (limit=500)" "LIST all $LISTED")
 GOALS=(10 - 5 - - 20 -) # times the peer's rate
 declare -A result
 measure() { # whose
     local one=$API/api/v1/namespaces/default/configmaps/fixed-1
     fill default 200
-    result[$1-0]=$(rate 5 get "$one")
-    result[$1-1]=$(rate 5 get "$one?resourceVersion=0")
+    result[$1-0]=$(rate "$DURATION" get "$one")
+    result[$1-1]=$(rate "$DURATION" get "$one?resourceVersion=0")
     export RUN=a
-    result[$1-2]=$(KIND=create rate 5 load "$API")
-    result[$1-3]=$(KIND=update rate 5 load "$API")
-    result[$1-4]=$(KIND=patch rate 5 load "$API")
-    fill big 10000
-    result[$1-5]=$(rate 5 get "$API/api/v1/namespaces/big/configmaps?limit=500")
-    result[$1-6]=$(rate 5 get "$API/api/v1/namespaces/big/configmaps")
+    result[$1-2]=$(KIND=create rate "$DURATION" load "$API")
+    result[$1-3]=$(KIND=update rate "$DURATION" load "$API")
+    result[$1-4]=$(KIND=patch rate "$DURATION" load "$API")
+    fill big "$LISTED"
+    result[$1-5]=$(rate "$DURATION" get "$API/api/v1/namespaces/big/configmaps?limit=500")
+    result[$1-6]=$(rate "$DURATION" get "$API/api/v1/namespaces/big/configmaps")
 }
 show() { # members
     local i ours theirs
@@ -106,7 +108,7 @@ show() { # members
     for i in "${!ROWS[@]}"; do
         read -ra ours <<<"${result[skiff-$i]}"
         read -ra theirs <<<"${result[kubernetes-$i]:-- - - 0}"
-        printf '%-36s %9s %9s %9s %12s %9s %9s %7s %5s%s\n' "${ROWS[i]}" "${ours[@]:0:3}" "${theirs[@]:0:3}" \
+        printf '%-36s %9s %9s %9s %12s %9s %9s %7s %5s%s\n' "${ROWS[i]}" "$(rate_or_unmeasured "${ours[0]}" "${ours[3]}")" "${ours[@]:1:2}" "${theirs[@]:0:3}" \
             "$([ "${theirs[0]}" = - ] || bc <<<"scale=1; ${ours[0]} / (${theirs[0]} + 1)")" "${GOALS[i]}" \
             "$([ "$((ours[3] + theirs[3]))" = 0 ] || echo "  (failed: ${ours[3]}, ${theirs[3]})")"
     done
@@ -148,22 +150,22 @@ earlier 3
 start 3
 measure skiff
 show 3
-echo "Watch fan-out: $WATCHERS watches on one object, $EVENTS changes a second for 5 s"
+echo "Watch fan-out: $WATCHERS watches on one object, $EVENTS changes a second for $DURATION s"
 "${CURL[@]}" -o /dev/null -X POST -d '{"metadata":{"name":"fan"}}' "$API/api/v1/namespaces/default/configmaps"
-if gcc -O2 -pthread -D_GNU_SOURCE -o "$work/api_watch" tests/bench/api_watch.c -lgnutls; then
-    cpu() { awk '{print ($14 + $15) * 10}' "/proc/${CP_APISERVER[0]}/stat"; }
-    before=$(cpu)
-    read -r events changes delivered p50 p99 < <(timeout 40 "$work/api_watch" 127.0.0.1 $((PORT + 10)) "$token" "$WATCHERS" "$EVENTS" 5)
-    [ -n "$events" ] || echo "  (did not end in time)"
-    printf '  %-44s %9s\n' "changes/s" "$changes" "events delivered" "$events" "events delivered/s" "$delivered" \
-        "latency p50 (ms)" "$p50" "latency p99 (ms)" "$p99" "CPU of the apiserver (us an event)" "$((($(cpu) - before) * 1000 / (${events:-0} + 1)))"
-fi
+gcc -O2 -pthread -D_GNU_SOURCE -o "$work/api_watch" tests/bench/api_watch.c -lgnutls || exit 1
+cpu() { awk '{print ($14 + $15) * 10}' "/proc/${CP_APISERVER[0]}/stat"; }
+before=$(cpu)
+fan_out=$(timeout 40 "$work/api_watch" 127.0.0.1 $((PORT + 10)) "$token" "$WATCHERS" "$EVENTS" "$DURATION") ||
+    { echo "The watches did not get every event within 40 s (status $?)." >&2 && exit 1; }
+read -r events changes delivered p50 p99 <<<"$fan_out"
+printf '  %-44s %9s\n' "changes/s" "$changes" "events delivered" "$events" "events delivered/s" "$delivered" \
+    "latency p50 (ms)" "$p50" "latency p99 (ms)" "$p99" "CPU of the apiserver (us an event)" "$((($(cpu) - before) * 1000 / events))"
 echo
 echo "Memory of the apiserver (MB)"
 settle() { # the same twice in a row
     local last=
     for _ in 1 2 3 4 5; do
-        sleep 6
+        sleep "$(sized 6 0)"
         [ "$(memory)" != "$last" ] || break
         last=$(memory)
     done
@@ -181,14 +183,12 @@ pods() { # from, to
 "${CURL[@]}" -o /dev/null -X POST -d '{"metadata":{"name":"pods"}}' "$API/api/v1/namespaces"
 "${CURL[@]}" -o /dev/null -X POST -d '{"metadata":{"name":"default"}}' "$API/api/v1/namespaces/pods/serviceaccounts"
 made=0
-for wanted in ${PODS:-10000}; do
+for wanted in ${PODS:-$(sized 10000 50)}; do
     while [ "$made" -lt "$wanted" ]; do
         next=$((made + 10000 < wanted ? made + 10000 : wanted))
         pods $((made + 1)) "$next"
         made=$next
     done
     n=$("${CURL[@]}" "$API/api/v1/namespaces/pods/pods?limit=1" | jq '(.items|length) + (.metadata.remainingItemCount // 0)')
-    printf '  %-44s %9s\n' "and $n pods" "$(settle)"
+    printf '  %-44s %9s\n' "and $(rate_or_unmeasured "$n") pods" "$(settle)"
 done
-control_plane_stop 2>/dev/null
-rm -rf "$work"

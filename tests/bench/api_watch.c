@@ -103,6 +103,17 @@ static int by_value(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
+static int is_complete(const char *response, size_t len)
+{
+    static const char header[] = "\r\nContent-Length:";
+    const char *blank = strstr(response, "\r\n\r\n"), *length = strcasestr(response, header);
+    if (!blank)
+        return 0;
+    if (!length || length > blank)
+        die("a response has no Content-Length");
+    return len >= (size_t)(blank + 4 - response) + strtoul(length + sizeof header - 1, NULL, 10);
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 7)
@@ -143,7 +154,6 @@ int main(int argc, char **argv)
                  "Content-Type: application/merge-patch+json\r\nContent-Length: %d\r\n\r\n%s",
                  token, n, body);
         send_text(s, request);
-        /* The answer ends with the object's last brace; nothing else is on its way. */
         size_t got = 0;
         do {
             ssize_t rc = gnutls_record_recv(s, answer + got, sizeof answer - 1 - got);
@@ -154,7 +164,7 @@ int main(int argc, char **argv)
             else
                 got += (size_t)rc;
             answer[got] = 0;
-        } while (got < 13 || !strstr(answer, "\r\n\r\n") || answer[got - 1] != '}');
+        } while (!is_complete(answer, got));
         if (strncmp(answer, "HTTP/1.1 200", 12) != 0)
             die("a patch failed");
         patches++;

@@ -11,13 +11,7 @@ fi
 . tests/tools/mishaps.sh
 row() { printf '  %-62s %8s %8s\n' "$@"; }
 seconds_since() { awk -v began="$1" -v now="$EPOCHREALTIME" 'BEGIN {printf "%.1f", now - began}'; }
-wait_for() {
-    local end=$((SECONDS + 120))
-    until "$@" >/dev/null 2>&1; do
-        [ $SECONDS -lt $end ] || { echo "gave up waiting for: $*" && exit 1; }
-        sleep 0.1
-    done
-}
+wait_for() { POLL=0.1 prerequisite "$*" eventually 30 "$@"; }
 answers() { curl -sf --noproxy '*' --max-time 0.5 "${ADDRESS[edge]}:$1"; }
 
 boot_after_power_cut() { # description, address
@@ -32,7 +26,8 @@ boot_after_power_cut() { # description, address
 }
 
 start_machines edge=192.0.2.10
-{ on edge skiff init && import_busybox edge && deploy_application; } >"$MACHINES.log" 2>&1 || { cat "$MACHINES.log" && exit 1; }
+set_up() { on edge skiff init && import_busybox edge && deploy_application; }
+prerequisite "the machine runs the application" set_up
 wait_for answers 80
 echo "One machine after a power cut, counted from the start of systemd"
 row "" measured goal

@@ -8,12 +8,14 @@
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
+. tests/bench/figures.sh
 . tests/bench/lib.sh
 . tests/tools/control-plane.sh
 . tests/bench/against.sh
 build_earlier etcd-lite apiserver
 [ -z "$EARLIER" ] || BUILDS+=" ${EARLIER#"$PWD"/}/build/bin"
-if [ -z "${BUILDS:-}" ]; then
+BUILDS=${BUILDS:-$(sized "" ./build/bin)}
+if [ -z "$BUILDS" ]; then
     make -s -j"$(nproc)" BUILD=build/unhardened HARDENING= apiserver etcd-lite >/dev/null || exit 1
 fi
 read -ra builds <<<"build/bin ${BUILDS:-build/unhardened/bin}"
@@ -48,7 +50,7 @@ measure() { # build, case, round
 }
 
 for i in "${!builds[@]}"; do start "${builds[i]}" $((31400 + 20 * i)) || exit 1; done
-for round in $(seq "${ROUNDS:-5}"); do
+for round in $(seq "${ROUNDS:-$(sized 5 1)}"); do
     for case in "${CASES[@]}"; do
         for build in "${builds[@]}"; do measure "$build" "$case" "$round"; done
     done

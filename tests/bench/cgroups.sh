@@ -25,14 +25,14 @@ in_own_group() {
 # shellcheck disable=SC2034 # tests/tools/control-plane.sh reads it
 CP_LAUNCHER=in_own_group
 
-# group_memory DIRECTORY: "TOTAL ANONYMOUS KERNEL MAPPED" in MB, or dashes if it cannot be measured.
-group_memory() { tests/bench/cgroup_memory.py "$1" || echo - - - -; }
+# group_memory DIRECTORY: "TOTAL ANONYMOUS KERNEL MAPPED" in MB, or UNMEASURED for each (figures.sh).
+group_memory() { tests/bench/cgroup_memory.py "$1" || echo UNMEASURED{,,,}; }
 group_mb() { group_memory "$1" | cut -d' ' -f1; }
 
 # memory_mb PID...: the total of a process that in_own_group started; of several, their mean.
 memory_mb() {
     local pid
-    for pid; do group_mb "$BENCH_GROUPS/$pid"; done | awk '$1 == "-" {unknown = 1} {sum += $1} END {if (unknown) print "-"; else printf "%.1f\n", sum / NR}'
+    for pid; do group_mb "$BENCH_GROUPS/$pid"; done | awk '$1 == "UNMEASURED" {unknown = $1} {sum += $1} END {if (unknown) print unknown; else printf "%.1f\n", sum / NR}'
 }
 
 # group_of PID: the directory of the memory control group that a process is in.

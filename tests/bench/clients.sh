@@ -4,6 +4,7 @@
 #   ROWS=REGEX   chooses rows        PEERS=none   leaves Kubernetes out        ROUNDS=3   sets how many measurements a median has
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
+. tests/bench/figures.sh
 . tests/tools/control-plane.sh
 . tests/bench/against.sh
 build_earlier etcd-lite apiserver
@@ -32,9 +33,9 @@ start_kubernetes() { # the directory of etcd
 
 start Skiff lite
 [[ -z $EARLIER ]] || with_earlier start "$EARLIER_NAME" lite
-if [[ ${PEERS:-} != none ]]; then
+if [[ ${PEERS:-$(sized all none)} != none ]]; then
     tests/conformance/build servers && tests/conformance/build etcd || exit 1
     start_kubernetes /usr/bin
     start_kubernetes "$PWD/build/conformance"
 fi
-python3 -B tests/bench/clients/measure.py "$work" "${servers[@]}"
+ROUNDS=${ROUNDS:-$(sized 3 1)} python3 -B tests/bench/clients/measure.py "$work" "${servers[@]}"

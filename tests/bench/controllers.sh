@@ -4,13 +4,14 @@
 # kube-apiserver on etcd. Nobody's requests are limited. Pods run as soon as they are there (kubelets.c).
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
+. tests/bench/figures.sh
 . tests/bench/lib.sh
 . tests/bench/cgroups.sh
 . tests/tools/control-plane.sh
 . tests/bench/against.sh
 build_earlier etcd-lite apiserver controller-manager
 . tests/conformance/kubernetes.sh
-PORT=${PORT:-31400}
+PORT=${PORT:-31400} COUNT=$(sized 1000 50)
 work=$(mktemp -d)
 CP_APISERVER_FLAGS=(--disable-admission-plugins=TaintNodesByCondition) # nobody would take that taint away
 make -s V=1 build/bin/tests/kubelets || exit 1
@@ -22,14 +23,14 @@ workload() { # kind, fields: an object of apps/v1
 }
 workload StatefulSet '"replicas":100,"podManagementPolicy":"Parallel","serviceName":"a"'
 workload DaemonSet '"minReadySeconds":0'
-echo "{\"apiVersion\":\"batch/v1\",\"kind\":\"Job\",\"metadata\":{\"name\":\"a\"},\"spec\":{\"completions\":1000,\"parallelism\":50,$template,\"restartPolicy\":\"Never\"}}}}" >"$work/Job"
-ROWS=("StatefulSet apps/v1 statefulsets 100" "Job batch/v1 jobs 1000" "DaemonSet apps/v1 daemonsets 1000")
+echo "{\"apiVersion\":\"batch/v1\",\"kind\":\"Job\",\"metadata\":{\"name\":\"a\"},\"spec\":{\"completions\":$COUNT,\"parallelism\":50,$template,\"restartPolicy\":\"Never\"}}}}" >"$work/Job"
+ROWS=("StatefulSet apps/v1 statefulsets 100" "Job batch/v1 jobs $COUNT" "DaemonSet apps/v1 daemonsets $COUNT")
 
 requests() { "${CURL[@]}" "$API/metrics" | awk '/^apiserver_request_total/{n += $NF} END{printf "%d", n}'; }
 cpu_ms() { awk '{print ($14 + $15) * 10}' "/proc/$manager/stat"; }
 post() { "${CURL[@]}" -fo /dev/null -H 'Content-Type: application/json' -X POST -d "$2" "$API$1"; }
 nodes() {
-    seq 1000 | awk -v api="$API" -v pki="$CP_DIR/pki" '{
+    seq "$COUNT" | awk -v api="$API" -v pki="$CP_DIR/pki" '{
         printf "%surl=%s/api/v1/nodes\noutput=/dev/null\nsilent\ncacert=%s/ca.crt\ncert=%s/admin.crt\nkey=%s/admin.key\nheader=\"Content-Type: application/json\"\n", (NR > 1 ? "next\n" : ""), api, pki, pki, pki
         printf "data={\"metadata\":{\"name\":\"n%d\"},\"status\":{\"allocatable\":{\"cpu\":\"4\",\"memory\":\"8Gi\",\"pods\":\"110\"},\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}\n", $1}' >"$work/nodes.curl"
     curl --parallel --parallel-max 16 -K "$work/nodes.curl" >/dev/null 2>&1
@@ -52,7 +53,7 @@ measure() { # name, store (lite: Skiff's API; etcd: Kubernetes'), command of a c
     in_own_group "${@:3}" --secure-port=0 --controllers='*,-nodelifecycle,-nodeipam' --kubeconfig="$CP_DIR/pki/admin.kubeconfig" --leader-elect=false >"$work/$1.log" 2>&1 &
     manager=$!
     CP_PIDS+=("$manager")
-    sleep 10
+    sleep "$(sized 10 1)"
     result[$1-idle]=$(memory_mb "$manager")
     result[$1-cpu]=$(cpu_ms)
     for row in "${ROWS[@]}"; do
@@ -83,16 +84,16 @@ elif [ -x build/conformance/kube-controller-manager ]; then # 1.20
 fi
 
 row() { printf '%-46s %8s %16s %12s %10s\n' "$@"; }
-figure() { row "$1" "${result[skiff-$2]:--}" "${result[mixed-$2]:--}" "${result[kubernetes-$2]:--}" "${EARLIER:+${result[earlier-$2]:--}}"; }
+figure() { row "$1" "$(or_unmeasured "${result[skiff-$2]}")" "${result[mixed-$2]:--}" "${result[kubernetes-$2]:--}" "${EARLIER:+${result[earlier-$2]:--}}"; }
 echo "Controllers (nodes exist in the API alone)"
 row controller-manager Skiff Kubernetes Kubernetes "$EARLIER_NAME"
 row "API and store" Skiff Skiff Kubernetes "$EARLIER_NAME"
-labels=("parallel StatefulSet of 100" "Job of 1,000 completions, 50 at once" "DaemonSet over 1,000 nodes")
+labels=("parallel StatefulSet of 100" "Job of $COUNT completions, 50 at once" "DaemonSet over $COUNT nodes")
 for i in 0 1 2; do
     figure "${labels[i]}: pods/s" "rate$i"
     figure "  requests a pod" "requests$i"
 done
-figure "memory, idle with 1,000 nodes (MB)" idle
+figure "memory, idle with $COUNT nodes (MB)" idle
 figure "right after all three (MB)" after
 figure "its own processor time for all three (ms)" cpu
 rm -rf "$work"

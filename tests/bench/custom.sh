@@ -3,6 +3,7 @@
 # extensions` has built it; wrk over TLS with 16 connections. That server asks ours who a token belongs to, so both take one of a service account.
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
+. tests/bench/figures.sh
 . tests/tools/control-plane.sh
 . tests/conformance/extensions/server.sh
 work=$(mktemp -d)
@@ -37,7 +38,7 @@ if os.getenv("KIND") == "create" then
 end
 EOF
 rate() { # KIND URL: "requests/s not-2xx"
-    KIND=$1 wrk -t$((cores > 1 ? cores - half : 1)) -c16 -d5s --timeout 30s -s "$work/load.lua" "$2" 2>/dev/null |
+    KIND=$1 wrk -t$((cores > 1 ? cores - half : 1)) -c16 -d"$(sized 5 1)"s --timeout 30s -s "$work/load.lua" "$2" 2>/dev/null |
         awk '/Requests\/sec/{r=$2} /Non-2xx/{bad=$NF} END{printf "%d %s", r, bad ? bad : 0}'
 }
 ROWS=("GET one object" create "LIST 500")
@@ -64,6 +65,6 @@ printf '%-20s %9s %12s %9s\n' "" Skiff Kubernetes times
 for row in "${!ROWS[@]}"; do
     read -r ours bad <<<"${result[0-$row]}"
     read -r theirs worse <<<"${result[1-$row]:-- 0}"
-    printf '%-20s %9s %12s %9s%s\n' "${ROWS[row]}" "$ours" "$theirs" "$([ "$theirs" = - ] || bc <<<"scale=1; $ours / ($theirs + 1)")" \
+    printf '%-20s %9s %12s %9s%s\n' "${ROWS[row]}" "$(rate_or_unmeasured "$ours" "$bad")" "$theirs" "$([ "$theirs" = - ] || bc <<<"scale=1; $ours / ($theirs + 1)")" \
         "$([ "$((bad + worse))" = 0 ] || echo "  (failed: $bad, $worse)")"
 done

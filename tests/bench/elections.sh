@@ -3,6 +3,7 @@
 #   tests/bench/elections.sh [DELAY-MS|KILL|STOP ...]     RUNS=5 of each
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
+. tests/bench/figures.sh
 [[ ${1:-} == apart ]] || exec tests/tools/apart bash tests/bench/elections.sh apart "$@"
 set -e
 
@@ -24,4 +25,4 @@ for i in 1 2 3; do
 done
 add_network peers 10.92.0
 add_network clients 10.92.1
-python3 tests/bench/elections.py "${@:2}"
+RUNS=${RUNS:-$(sized 5 1)} python3 tests/bench/elections.py "${@:2}"

@@ -92,7 +92,7 @@ def seconds_under_skiff_test(option: str, snapshot: str, action: Callable[[str, 
 def measure_snapshot() -> None:
     snapshot = f"{PKI}/snapshot"
     seconds_under_skiff_test("--save", snapshot, prepared.install)
-    print(f"\n250 CRDs and 10,000 objects, until all are listed, s (goal: 0.5); the snapshot has {os.path.getsize(snapshot) / 1e6:.0f} MB")
+    print(f"\n{prepared.KINDS} CRDs and {prepared.KINDS * prepared.OBJECTS_PER_KIND:,} objects, until all are listed, s (goal: 0.5); the snapshot has {os.path.getsize(snapshot) / 1e6:.0f} MB")
     print(f"{'installing them':40}" + "".join(f"{seconds_until_listed(side):12.2f}" for side in SIDES))
     for title, measure in (("from a snapshot, envtest", lambda: seconds_until_listed(SIDES[0], snapshot)),
                            ("from a snapshot, skiff test", lambda: seconds_under_skiff_test("--from", snapshot, prepared.list_all))):

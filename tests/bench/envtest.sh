@@ -6,6 +6,7 @@
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 . tests/bench/cgroups.sh
+. tests/bench/figures.sh
 . tests/tools/control-plane.sh
 work=$(mktemp -d)
 trap 'rm -rf "$work"; remove_groups' EXIT
@@ -18,4 +19,4 @@ peer=$PWD/build/conformance/kubernetes/bin/kube-apiserver
 if [[ -x $peer ]] && etcd=$(command -v etcd); then
     mkdir "$work/peer" && ln -s "$peer" "$etcd" "$work/peer/" && sides+=("$work/peer")
 fi
-python3 -B tests/bench/envtest.py "$work/pki" "$BENCH_GROUPS/envtest" "${ROUNDS:-3}" "${sides[@]}"
+KINDS=$(sized 250 5) python3 -B tests/bench/envtest.py "$work/pki" "$BENCH_GROUPS/envtest" "${ROUNDS:-$(sized 3 1)}" "${sides[@]}"

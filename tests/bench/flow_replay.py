@@ -12,7 +12,7 @@ import sys
 import time
 from pathlib import Path
 
-PODS_PER_HOUR = 3600
+PODS_PER_HOUR = int(os.environ.get("PODS_PER_HOUR", 3600))
 LINES_PER_REQUEST = 400
 RANDOM_PARTS = re.compile(r'(?<=")[0-9a-f]{16}(?=")|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?<=web-)[a-z0-9]{8,10}(?:-[a-z0-9]{5})?')
 

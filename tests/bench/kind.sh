@@ -9,9 +9,11 @@ if [ "${1:-}" != apart ]; then
     exec tests/tools/apart bash "$0" apart
 fi
 . tests/lib.sh
+. tests/bench/figures.sh
 . tests/platform/kind/lib.sh
 . tests/bench/cgroups.sh
 set -o pipefail
+RUNS=$(sized 3 1) MEDIAN=$(sized 2 1)
 prepare_engine >/dev/null || exit 1
 images=(skiff.invalid/node)
 [ -z "${PEER:-}" ] || images+=("$(docker load --quiet --input "$PEER" | awk 'END {print $NF}')")
@@ -27,12 +29,12 @@ seconds_in_kubeadm() { # since
 # Prints the median of three runs, with kubeadm's part in brackets. The last cluster stays.
 seconds_to_create() { # image, nodes
     local began
-    for _ in 1 2 3; do
+    for _ in $(seq "$RUNS"); do
         kind delete cluster --quiet --name bench
         began=$EPOCHREALTIME
         create bench "nodes: [$2]" --image "$1" --wait 5m --quiet || exit
         echo "$(bc <<<"$EPOCHREALTIME - $began") $(seconds_in_kubeadm "$began")"
-    done | sort -n | awk 'NR == 2 {printf "%.1f (%.1f)", $1, $2}'
+    done | sort -n | awk -v median="$MEDIAN" 'NR == median {printf "%.1f (%.1f)", $1, $2}'
 }
 
 format='%-30s %12s %14s %14s %16s\n'
@@ -42,7 +44,7 @@ for image in "${images[@]}"; do
     three=$(seconds_to_create "$image" '{role: control-plane}, {role: worker}, {role: worker}') || exit 1
     one=$(seconds_to_create "$image" '{role: control-plane}') || exit 1
     bytes=$(docker save "$image" | gzip | wc -c)
-    sleep 20
+    sleep "$(sized 20 0)"
     memory=$(group_mb "$MEMORY_ROOT/docker/$(docker inspect --format '{{.Id}}' bench-control-plane)")
     # shellcheck disable=SC2059
     printf "$format" "$image" "$one" "$three" "$memory" $((bytes / 1000000))
@@ -60,14 +62,14 @@ demo_answers() { curl --fail --silent --max-time 1 --output /dev/null --header '
 # Prints the median of three runs: until the demo answers, and until the commands have returned too.
 time_demo() { # title, function
     local began answered limit
-    for _ in 1 2 3; do
+    for _ in $(seq "$RUNS"); do
         kind delete cluster --quiet --name bench
         began=$EPOCHREALTIME limit=$((SECONDS + 300))
         "$2" >/dev/null &
         until demo_answers; do ((SECONDS < limit)) && sleep 0.2 || exit; done
         answered=$EPOCHREALTIME
         wait $! && echo "$began $answered $EPOCHREALTIME" || exit
-    done | awk '{print $2 - $1, $3 - $1}' | sort -n | awk -v title="$1" 'NR == 2 {printf "%-30s %12.1f %14.1f\n", title, $1, $2}'
+    done | awk '{print $2 - $1, $3 - $1}' | sort -n | awk -v title="$1" -v median="$MEDIAN" 'NR == median {printf "%-30s %12.1f %14.1f\n", title, $1, $2}'
 }
 
 printf '\n%-30s %12s %14s\n' "the demo (goal: 8 s)" "answers, s" "all done, s"

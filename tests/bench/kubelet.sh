@@ -2,8 +2,9 @@
 # What a kubelet takes that has nothing to do but look after its pods: memory and share of a core.
 #   KUBELET_PODS, KUBELET_SECONDS: how many pods (100), how long it is watched (60)
 . "$(dirname "$0")/../tools/cluster.sh"
+. tests/bench/figures.sh
 . tests/bench/cgroups.sh
-PODS=${KUBELET_PODS:-100} WATCHED=${KUBELET_SECONDS:-60} HOST=worker-1
+PODS=${KUBELET_PODS:-$(sized 100 2)} WATCHED=${KUBELET_SECONDS:-$(sized 60 1)} HOST=worker-1
 NS=bench-kubelet
 k delete ns $NS --ignore-not-found --wait=true >/dev/null 2>&1
 k create ns $NS >/dev/null
@@ -27,7 +28,7 @@ row() { # what
     before=$(ticks)
     sleep "$WATCHED"
     share=$(awk -v n=$(($(ticks) - before)) -v hz="$(getconf CLK_TCK)" -v a="$begin" -v b="$EPOCHREALTIME" 'BEGIN {printf "%.2f", 100 * n / hz / (b - a)}')
-    printf '%-24s %10s %12s   %s\n' "$1" "$(group_mb "$group")" "$share" "$2"
+    printf '%-24s %10s %12s   %s\n' "$1" "$(group_mb "$group")" "$(or_unmeasured "$share")" "$2"
 }
 printf 'kubelet, idle, over %s s\n%-24s %10s %12s\n' "$WATCHED" "pods of the node" "memory, MB" "% of a core"
 row "its own few" ""
@@ -46,5 +47,5 @@ spec:
       containers: [{name: c, image: $BUSYBOX, command: [sleep, "100000"]}]
 YAML
 k -n $NS wait deployment/d --for=jsonpath='{.status.readyReplicas}'="$PODS" --timeout=300s >/dev/null || exit 1
-sleep 5 # what starting them took is let go of
+sleep "$(sized 5 0)" # what starting them took is let go of
 row "and $PODS" "(goal: 1 % with 100)"

@@ -8,11 +8,12 @@ if [ "${1:-}" != apart ]; then
     exit 1
 fi
 . tests/lib.sh
+. tests/bench/figures.sh
 . tests/bench/cgroups.sh
 . tests/tools/machines.sh
-IDLE_SECONDS=${IDLE_SECONDS:-60}
+IDLE_SECONDS=${IDLE_SECONDS:-$(sized 60 1)}
 group=$MEMORY_ROOT/machine-edge
-row() { printf '  %-62s %8s %8s\n' "$@"; }
+row() { printf '  %-62s %8s %8s\n' "$1" "$([[ -z $1 ]] && echo "$2" || or_unmeasured "$2")" "$3"; }
 now_ms() { echo $(($(date +%s%N) / 1000000)); }
 seconds_since() { awk -v ms=$(($(now_ms) - $1)) 'BEGIN {printf "%.1f", ms / 1000}'; }
 cpu_us() {
@@ -44,9 +45,11 @@ row "skiff init (s)" "$(seconds_since "$began")" ""
 resolve_in_pod edge >/dev/null || exit 1
 row "until a pod has resolved a name (s)" "$(seconds_since "$began")" 3
 on edge skiff kubectl delete pod lookup >/dev/null
+prerequisite "the ingress controller runs" on edge skiff kubectl -n ingress-nginx wait deployments --all --for=condition=Available \
+    --timeout=$((30 * PATIENCE))s
 uid=$(on edge skiff kubectl -n ingress-nginx get pods -o 'jsonpath={.items[0].metadata.uid}')
 
-sleep 40
+sleep "$(sized 40 0)"
 sync --file-system "$MACHINES" # what the installation has left in the page cache
 used=$(cpu_us)
 read -r kb flushes < <(disk_counts)

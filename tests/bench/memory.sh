@@ -5,9 +5,10 @@
 #   MEMORY_SECONDS=30     how long a cluster is left alone before it is measured
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
+. tests/bench/figures.sh
 . tests/bench/cgroups.sh
 . tests/bench/against.sh
-IDLE=${MEMORY_SECONDS:-30}
+IDLE=${MEMORY_SECONDS:-$(sized 30 1)}
 KUBERNETES=build/conformance/kubernetes/bin
 
 row() { printf '%-34s %9s %10s %8s %8s\n' "$@"; }
@@ -67,7 +68,8 @@ one_machine() { # Kubernetes; or a heading and the directory of Skiff's programs
         --container-runtime-endpoint=unix:///run/containerd/containerd.sock \
         --tls-cert-file="$work/pki/server.crt" --tls-private-key-file="$work/pki/server.key" --client-ca-file="$work/pki/ca.crt"
     start node/kube-proxy "${prefix%kube-}kube-proxy" --hostname-override=node-1 --cluster-cidr=10.244.0.0/16 "${proxy_flags[@]}"
-    eventually 15 "${CURL[@]}" -o /dev/null "$API/api/v1/nodes/node-1" && sleep "$IDLE"
+    eventually 15 "${CURL[@]}" -o /dev/null "$API/api/v1/nodes/node-1" || { tail -n 3 "$work"/*.log; return 1; }
+    sleep "$IDLE"
     for pid in "${CP_PIDS[@]}"; do
         kill -0 "$pid" || { echo "A component of $1 has exited:" && tail -n 3 "$work"/*.log; return 1; }
     done

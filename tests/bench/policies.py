@@ -1,8 +1,8 @@
-"""policies.py PKI OURS OUR_PID THEIRS THEIR_PID: rounds of creates without and with the policies take turns; prints medians and ranges."""
-import ctypes, statistics, sys, time
+"""policies.py PKI OURS OUR_PID [THEIRS THEIR_PID]: rounds of creates without and with the policies take turns; prints medians and ranges."""
+import ctypes, os, statistics, sys, time
 from api_checks import Api, eventually, named
 
-ROUNDS, CREATES = 5, 400
+ROUNDS, CREATES = 5, int(os.environ["CREATES"])
 GROUP = "/apis/admissionregistration.k8s.io/v1"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
 EXPRESSIONS = [
@@ -62,5 +62,7 @@ def measure(name, url, pid):
 
 print("Creating a Deployment, microseconds of the apiserver's processor time: median (range)")
 print(f"{'':12} {'no policy':>22} {'ten policies':>22} {'added':>22}")
-ours, theirs = measure("Skiff", *sys.argv[2:4]), statistics.median(measure("Kubernetes", *sys.argv[4:6]))
-print(f"The policies cost {min(ours) / theirs:.1%} to {max(ours) / theirs:.1%} of what they cost Kubernetes (goal: under 10%)")
+ours = measure("Skiff", *sys.argv[2:4])
+if sys.argv[4:]:
+    theirs = statistics.median(measure("Kubernetes", *sys.argv[4:6]))
+    print(f"The policies cost {min(ours) / theirs:.1%} to {max(ours) / theirs:.1%} of what they cost Kubernetes (goal: under 10%)")

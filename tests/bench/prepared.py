@@ -1,8 +1,8 @@
 """For envtest.py: installs and lists 250 CRDs of 50 fields, and 10,000 objects."""
-import concurrent.futures, http.client, json, ssl, time
+import concurrent.futures, http.client, json, os, ssl, time
 from typing import Optional
 
-KINDS, OBJECTS_PER_KIND, CLIENTS = 250, 40, 8
+KINDS, OBJECTS_PER_KIND, CLIENTS = int(os.environ.get("KINDS", 250)), 40, 8
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 FIELDS = {f"field{i}": {"type": "string", "maxLength": 100, "description": f"Field {i} of the specification, which the operator reads."} for i in range(50)}
 

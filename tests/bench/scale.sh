@@ -25,6 +25,7 @@ if [[ -z ${SCALE_APART:-} ]]; then
     SCALE_APART=1 exec tests/tools/apart bash tests/bench/scale.sh
 fi
 . tests/lib.sh
+. tests/bench/figures.sh
 . tests/bench/lib.sh
 . tests/bench/cgroups.sh
 . tests/tools/control-plane.sh
@@ -38,8 +39,9 @@ all_cases() { # "fill" leaves its pods, and the cases after it need them
     echo fill reconnect restart lost-nodes
 }
 
+[[ ${BENCH_SIZE:-} != tiny ]] || : "${SCALE_IDLE_SECONDS:=1}" "${SCALE_TIMEOUT:=$((60 * PATIENCE))}" "${SCALE_SIDES:=skiff}"
 failed=0
-for NODES in ${SCALE_NODES:-500 5000}; do
+for NODES in ${SCALE_NODES:-$(sized "500 5000" 50)}; do
     export LOAD=${SCALE_LOAD:-$NODES}
     for side in ${SCALE_SIDES:-skiff ${EARLIER:+earlier} kubernetes}; do
         choose_side "$side"

@@ -6,8 +6,8 @@
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 . tests/bench/lib.sh
-ROUNDS=${ROUNDS:-10}
-LOAD_SECONDS=2
+. tests/bench/figures.sh
+ROUNDS=${ROUNDS:-$(sized 10 1)} LOAD_SECONDS=$(sized 2 1) PODS=$(sized 30 2)
 
 # Nanoseconds of processor time that the threads for spans and the collectors have used.
 reporting_time() {
@@ -49,7 +49,7 @@ function request()
   return kind == "create" and wrk.format("POST", base, headers, body) or wrk.format("PUT", base .. "/" .. name, headers, body)
 end
 LUA
-    load() { KIND=$2 ROUND=$3 wrk -t1 -c16 -d${LOAD_SECONDS}s -s "$work/load.lua" "${url[$1]}" | awk '/requests in/ {n = $1} /Non-2xx/ {n -= $NF} END {print n}'; }
+    load() { KIND=$2 ROUND=$3 wrk -t1 -c16 -d"$LOAD_SECONDS"s -s "$work/load.lua" "${url[$1]}" | awk '/requests in/ {n = $1} /Non-2xx/ {n -= $NF} END {print n}'; }
     used() { for pid in ${pids[$1]}; do cat /proc/"$pid"/task/*/schedstat; done | awk '{sum += $1} END {printf "%.0f", sum}'; }
     for mode in off on; do
         CP_DIR=$work/$mode CP_PORT=$((CP_PORT + 20)) API=https://127.0.0.1:$((CP_PORT + 10))
@@ -83,7 +83,7 @@ LUA
     rm -rf "$work"
 }
 
-# Starts a sandbox, and then 30 pods for each line of input.
+# Starts a sandbox, and then $PODS pods for each line of input.
 start_pods() { # off or on
     . tests/tools/cluster.sh
     local log before reporting started
@@ -93,9 +93,9 @@ start_pods() { # off or on
     while read -r; do
         {
             reporting=$(reporting_time) before=$(used) started=$(now_ms)
-            kn create deployment d --image="$BUSYBOX" --replicas=30 -- sleep 100000
-            kn wait deployment/d --for=jsonpath='{.status.readyReplicas}'=30 --timeout=120s || exit 1
-            log="$1 $(($(now_ms) - started)) 30"
+            kn create deployment d --image="$BUSYBOX" --replicas="$PODS" -- sleep 100000
+            kn wait deployment/d --for=jsonpath='{.status.readyReplicas}'="$PODS" --timeout=120s || exit 1
+            log="$1 $(($(now_ms) - started)) $PODS"
             sleep 0.6 # the last batch
             log+=" $(($(used) - before)) $(($(reporting_time) - reporting))"
             kn delete deployment d
@@ -127,9 +127,9 @@ pods() {
             ((round == 0)) || echo "$line"
         done
     done >"$work/rounds"
-    echo "Pod start with spans off and on: ms until 30 pods are ready, and microseconds of processor time per pod in the whole sandbox"
+    echo "Pod start with spans off and on: ms until $PODS pods are ready, and microseconds of processor time per pod in the whole sandbox"
     row "" "off: median (range)" "on: median (range)"
-    report "30 pods" ms "$work/rounds"
+    report "$PODS pods" ms "$work/rounds"
     for fd in "${ask[@]}"; do exec {fd}>&-; done
     wait
     rm -rf "$work"

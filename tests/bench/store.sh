@@ -2,10 +2,11 @@
 # Puts and gets over the JSON gateway, plain HTTP, by wrk: etcd-lite and etcd beside each other, same disk, fsync on.
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
+. tests/bench/figures.sh
 . tests/bench/lib.sh
 . tests/bench/cgroups.sh
 work=$(mktemp -d -p build)
-SECONDS_EACH=${BENCH_SECONDS:-4}
+SECONDS_EACH=${BENCH_SECONDS:-$(sized 4 1)} CLIENTS=$(sized "1 16 100 1000" 16) SIZES=$(sized "256 1024" 256)
 ulimit -n 8192 2>/dev/null
 pids=()
 trap 'kill -9 "${pids[@]}" 2>/dev/null; wait 2>/dev/null; rm -rf "$work"' EXIT
@@ -49,7 +50,7 @@ start() { # store, members
         fi
         pids+=($!)
     done
-    for ((i = 0; i < count; i++)); do eventually 20 bash -c "curl -sf http://127.0.0.1:$((31200 + 2 * i))/health | grep -q true"; done
+    for ((i = 0; i < count; i++)); do eventually 20 bash -c "curl -sf http://127.0.0.1:$((31200 + 2 * i))/health | grep -q true" || exit 1; done
 }
 stop() {
     kill -9 "${pids[@]}" 2>/dev/null
@@ -57,19 +58,19 @@ stop() {
     pids=()
 }
 rate() { # lua, connections -> "rate p99"
-    wrk -t1 -c"$2" -d${SECONDS_EACH}s --timeout 10s --latency -s "$work/$1.lua" http://127.0.0.1:31200 2>/dev/null | awk '/Requests\/sec/{r=$2} $1=="50%"{m=$2} $1=="99%"{p=$2} /Non-2xx/{bad=$0} END{printf "%d (%s, %s)%s", r, m, p, bad ? " ERRORS" : ""}'
+    wrk -t1 -c"$2" -d${SECONDS_EACH}s --timeout 10s --latency -s "$work/$1.lua" http://127.0.0.1:31200 2>/dev/null | awk '/Requests\/sec/{r=$2} $1=="50%"{m=$2} $1=="99%"{p=$2} /Non-2xx/{bad=$0} END{printf "%d (%s, %s)%s", r, m, p, (bad || !r) ? " UNMEASURED" : ""}'
 }
 gcc -O2 -std=c11 -pthread -D_GNU_SOURCE -o "$work/client" tests/bench/store_client.c || exit 1
 # Whoever answers faster is asked more above, and the faster store waits for the processor more often: here both have the same to do.
 steady() { # puts/s -> "p50, p99"
-    timeout --preserve-status "$SECONDS_EACH" "$work/client" steady 31200 "$1" | awk '{print $2 ", " $3}'
+    or_unmeasured "$(timeout --preserve-status "$SECONDS_EACH" "$work/client" steady 31200 "$1" | awk '{print $2 ", " $3}')"
 }
 declare -A result
 for count in 1 3; do
     for store in lite etcd; do
         start $store $count
-        for c in 1 16 100 1000; do
-            for bytes in 256 1024; do result[$store-$count-put-$c-$bytes]=$(VALUE_BYTES=$bytes rate put $c); done
+        for c in $CLIENTS; do
+            for bytes in $SIZES; do result[$store-$count-put-$c-$bytes]=$(VALUE_BYTES=$bytes rate put $c); done
         done
         result[$store-$count-steady]=$(steady 500)
         result[$store-$count-get-16]=$(rate get 16)
@@ -84,8 +85,8 @@ done
 echo "Store, JSON gateway, requests/s (p50, p99)"
 printf '%-44s %24s %24s\n' "" etcd-lite etcd
 for count in 1 3; do
-    for c in 1 16 100 1000; do
-        for bytes in 256 1024; do
+    for c in $CLIENTS; do
+        for bytes in $SIZES; do
             printf '%-44s %24s %24s\n' "$count member(s), put $bytes B, $c clients" "${result[lite-$count-put-$c-$bytes]}" "${result[etcd-$count-put-$c-$bytes]}"
         done
     done

@@ -4,10 +4,11 @@
 #   BENCH_KEYS=1000000 BENCH_BYTES=1024 BENCH_MEMBERS="1 3" BENCH_STORES="lite etcd"
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
+. tests/bench/figures.sh
 . tests/bench/lib.sh
 . tests/bench/cgroups.sh
 work=$(mktemp -d -p build)
-KEYS=${BENCH_KEYS:-1000000} BYTES=${BENCH_BYTES:-1024} WATCHERS=1000 EVENTS=100
+KEYS=${BENCH_KEYS:-$(sized 1000000 2000)} BYTES=${BENCH_BYTES:-1024} WATCHERS=$(sized 1000 10) EVENTS=100
 ulimit -n 8192 2>/dev/null
 pids=()
 trap 'kill -9 "${pids[@]}" ${writer:-} 2>/dev/null; wait 2>/dev/null; rm -rf "$work"; remove_groups' EXIT
@@ -30,14 +31,14 @@ start_member() { # store, members, number
     "$work/anonymous_peak" $! >"$work/peak-$!" &
 }
 healthy() { curl -sf -m 2 "http://127.0.0.1:$(port "$1")/health" | grep -q true; }
-await_health() { until healthy "$1"; do sleep 0.02; done; }
+await_health() { POLL=0.02 eventually 75 healthy "$1" || exit 1; }
 # A control group's own peak includes page cache, so peaks are those of anonymous memory.
 anonymous_peak_mb() { local n=0 p; for p in "${pids[@]}"; do n=$((n + $(tail -n 1 "$work/peak-$p"))); done; echo $((n / ${#pids[@]} / 1024)); }
 # The mean over the members, as "TOTAL (ANONYMOUS)".
 memory_parts() {
     local p
     for p in "${pids[@]}"; do group_memory "$BENCH_GROUPS/$p"; done |
-        awk '$1 == "-" {unknown = 1} {total += $1; anonymous += $2} END {if (unknown) print "-"; else printf "%.0f (%.0f)\n", total / NR, anonymous / NR}'
+        awk '$1 == "UNMEASURED" {unknown = $1} {total += $1; anonymous += $2} END {if (unknown) print unknown; else printf "%.0f (%.0f)\n", total / NR, anonymous / NR}'
 }
 disk_mb() { echo $(($(du -sm "$work/$1-"* | awk '{n += $1} END {print n}') / ${#pids[@]})); }
 ticks() { local n=0 p; for p in "${pids[@]}"; do n=$((n + $(awk '{print $14 + $15}' "/proc/$p/stat"))); done; echo $n; }
@@ -64,12 +65,12 @@ for count in ${BENCH_MEMBERS:-1 3}; do
         for ((i = 0; i < count; i++)); do start_member $store $count $i; done
         for ((i = 0; i < count; i++)); do await_health $i; done
         result[$r-load]=$("$work/client" load "$(port 0)" 0 $KEYS $BYTES)
-        sleep 5
+        sleep "$(sized 5 0)"
         result[$r-memory]=$(memory_parts)
         result[$r-peak]=$(anonymous_peak_mb)
         result[$r-disk]=$(disk_mb $store)
         steady
-        sleep 10
+        sleep "$(sized 10 1)"
         end_steady
         result[$r-alone]=$REPLY
         steady
@@ -88,7 +89,7 @@ for count in ${BENCH_MEMBERS:-1 3}; do
             "$work/client" load "$(port 0)" 0 $((KEYS / 2)) $BYTES >/dev/null
             curl -s -m 60 "http://127.0.0.1:$(port 0)/v3/kv/compaction" -d "{\"revision\":\"$(revision)\"}" >/dev/null
         done
-        sleep 5
+        sleep "$(sized 5 0)"
         result[$r-over-peak]=$(anonymous_peak_mb)
         result[$r-over-disk]=$(disk_mb $store)
         kill -9 "${pids[@]}"
@@ -99,7 +100,7 @@ for count in ${BENCH_MEMBERS:-1 3}; do
         for ((i = 0; i < count; i++)); do start_member $store $count $i; done
         for ((i = 0; i < count; i++)); do await_health $i; done
         before=$(ticks) began=$(now_ms)
-        read -r rate got wanted p50 p99 < <("$work/client" watch "$(port 0)" $WATCHERS $EVENTS 10)
+        read -r rate got wanted p50 p99 < <("$work/client" watch "$(port 0)" $WATCHERS $EVENTS "$(sized 10 1)")
         result[$r-watch]="$p50, $p99"
         [ "$got" = "$wanted" ] || result[$r-watch]+=" ($got of $wanted, $rate/s)"
         result[$r-watch-cpu]=$((($(ticks) - before) * 1000 / ($(now_ms) - began)))
@@ -108,7 +109,8 @@ for count in ${BENCH_MEMBERS:-1 3}; do
         rm -rf "$work/$store-"*
     done
 done
-row() { printf '%-68s %18s %18s\n' "$1" "${result[lite-$2]}" "${result[etcd-$2]}"; }
+row() { printf '%-68s %18s %18s\n' "$1" "$(cell lite "$2")" "$(cell etcd "$2")"; }
+cell() { [[ ${BENCH_STORES:-$1} != *$1* ]] || or_unmeasured "${result[$1-$2]}"; }
 echo "Store, $KEYS keys of $BYTES B ($((KEYS * BYTES / 1048576)) MB), per member"
 printf '%-68s %18s %18s\n' "" etcd-lite etcd
 for c in ${BENCH_MEMBERS:-1 3}; do

@@ -194,6 +194,8 @@ def main():
         if not re.search(os.environ.get("ROWS", ""), name):
             continue
         rounds = [[measure(server) for server in servers] for _ in range(int(os.environ.get("ROUNDS", 3)))]
+        if any(times[0] is None for times in rounds):
+            sys.exit(f"Skiff refused the requests of this row: {name}")
         ours = statistics.median(times[0] for times in rounds)
         cells = [cell(times, ours if i else None) for i, times in enumerate(zip(*rounds))]
         print(f"{name:44}" + "".join(f"{cell:>32}" for cell in cells), flush=True)

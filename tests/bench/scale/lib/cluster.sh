@@ -66,8 +66,7 @@ hollow_latencies() {
     local before
     before=$(grep -c '^requests' "$LOGS/hollow.log")
     kill -HUP "${PID[hollow]}"
-    until (($(grep -c '^requests' "$LOGS/hollow.log") > before)); do sleep 0.05; done
-    grep '^requests' "$LOGS/hollow.log" | tail -n 1
+    POLL=0.05 wait_until awk -v before="$before" '/^requests/ {last = $0; n++} END {if (n <= before) exit 1; print last}' "$LOGS/hollow.log"
 }
 
 no_node_is_tainted() { [[ $(api_raw /api/v1/nodes | grep -c '"taints"') == 0 ]]; }

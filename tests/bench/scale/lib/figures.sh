@@ -7,7 +7,7 @@ figure() { # label, value
     local row=$CASE$'\t'${HEADING:-}$'\t'$1 column="$SIDE_NAME $NODES"
     [[ -v FIGURE[$row] ]] || ROWS+=("$row")
     [[ -v FIGURE[$column] ]] || COLUMNS_SEEN+=("$column")
-    FIGURE[$row]=1 FIGURE[$column]=1 FIGURE[$row$column]=$2
+    FIGURE[$row]=1 FIGURE[$column]=1 FIGURE[$row$column]=$(or_unmeasured "$2")
     echo "$column: $1: $2" >&2
 }
 
@@ -44,7 +44,7 @@ memory_figures() { # label
         [[ -v PID[$name] ]] || continue
         read -r mb anonymous _ < <(group_memory "$BENCH_GROUPS/${PID[$name]}")
         parts+=("$name" "${mb%.*} (${anonymous%.*})")
-        [[ $mb == - ]] || total=$((total + ${mb%.*}))
+        [[ $mb == UNMEASURED ]] || total=$((total + ${mb%.*}))
     done
     figure "$1: MB (anonymous)" "$total"
     set -- "${parts[@]}"
