@@ -15,6 +15,7 @@
 #   make test-all      Run all suites except the long ones (TIER=ci runs one tier, SHARD=1/6 one part)
 #   make suites        List the suites with their tiers (FOR=... and TIER=... choose some)
 #   make lint          Run all linters (needs tests/packages-lint.txt); `make format` formats the C files
+#   make compile_commands.json   Write the compilation database, for clangd and other tools
 #   make docs          Regenerate the references of flags, settings and kernel options
 #   make bench         Measure beside the peers (AGAINST=previous adds the previous release)
 #   make clean         Remove build/
@@ -42,8 +43,13 @@ FUZZ_EXPOSED_SECONDS ?= $(FUZZ_SECONDS)
 .PHONY: fuzz lint lint-flags
 fuzz:
 	@tests/fuzz/run --seconds $(FUZZ_SECONDS) --exposed-seconds $(FUZZ_EXPOSED_SECONDS) $(TARGETS)
+CLANG_FLAGS = $(filter-out $(HARDENING_OPTIONAL),$(CFLAGS_all)) $(CFLAGS_common)
 lint-flags:
-	@echo $(filter-out $(HARDENING_OPTIONAL),$(CFLAGS_all)) $(CFLAGS_common)
+	@echo $(CLANG_FLAGS)
+# Some headers are generated, so the programs are built first.
+compile_commands.json: all
+	@find . \( -name node_modules -o -path ./build \) -prune -o -name '*.c' -printf '%P\n' | sort | \
+	  jq -Rn --arg directory '$(CURDIR)' --arg flags '$(CLANG_FLAGS)' '[inputs | {$$directory, file: ., command: "cc \($$flags) -c \(.)"}]' >$@
 lint: all
 	@tests/lint/run
 	tests/lint/cppcheck $(call directory,common $(COMPONENTS))
