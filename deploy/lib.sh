@@ -314,7 +314,16 @@ wait_for() {
 }
 
 # Processes whose command line starts like this (a regular expression), e.g. a program of this work tree.
-pids_of() { pgrep -f "^$*" || true; }
+pids_of() { { pgrep -f "^$*" || true; } | in_own_pid_namespace; }
+
+# Of the process IDs on standard input, prints those of this PID namespace, and the first processes of namespaces directly below it, which
+# hosts are. A sandbox in another PID namespace, such as a test's, has the same paths, but is not this one.
+in_own_pid_namespace() {
+    local pid
+    while read -r pid; do
+        ! grep -qsE '^NSpid:\s+[0-9]+(\s+1)?$' "/proc/$pid/status" || echo "$pid"
+    done
+}
 
 # The process that keeps the hosts and the load balancer running; nothing when there is none.
 supervisor_pid() { pids_of "$TOOLS/host-init --supervise $RUN/"; }
