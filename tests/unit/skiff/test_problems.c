@@ -30,8 +30,9 @@ START_TEST(a_problem_is_worded_tested_and_documented)
     ck_assert_msg(problem->name && problem->topic && problem->text, "problem %d has no entry", _i);
     cleanup_free char *call =
         mem_printf("^ *(healthy=[a-z]+ )?cured [a-z]+ ([a-z-]+,)*%s[, ]", problem->name);
-    ck_assert_msg(any_file_has_line("tests/{integration/*,chaos/machines,platform/vm}/*advice*.sh", call),
-                  "no test follows the advice for %s; see tests/tools/advice.sh", problem->name);
+    ck_assert_msg(
+        any_file_has_line("tests/{integration/*,chaos/machines,platform/vm}/*advice*.sh", call),
+        "no test follows the advice for %s; see tests/tools/advice.sh", problem->name);
     cleanup_free char *row = mem_printf("^\\|[^|]*`%s`", problem->name);
     ck_assert_msg(any_file_has_line("docs/tasks/troubleshooting.md", row),
                   "docs/tasks/troubleshooting.md does not list %s", problem->name);

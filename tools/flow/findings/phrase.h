@@ -3,7 +3,8 @@
  * change a diagnosis.
  *
  * The code of a finding or a broken hop is CAUSE or CAUSE/VARIANT, with the cause as the JSON
- * output has it. tests/integration/flow/messages.py checks codes and arguments against the catalog. */
+ * output has it. tests/integration/flow/messages.py checks codes and arguments against the catalog.
+ */
 #pragma once
 #include "common/json/json.h"
 
