@@ -40,6 +40,28 @@ START_TEST(mistakes_are_refused)
 }
 END_TEST
 
+/* Every fault, kind of target and field of 1.37.0-skiff.7. Later releases must read the same. */
+#define RELEASED_RULES                                                                             \
+    "- {fault: kill, target: shop/db, replica: 1, container: backup}\n"                            \
+    "- {fault: kill, target: store-leader}\n"                                                      \
+    "- {fault: pause, target: kubelet@worker-1, for: 20s}\n"                                       \
+    "- {fault: drain, target: worker-1}\n"                                                         \
+    "- {fault: power-off, target: 'cp-1,cp-2', for: 1h}\n"                                         \
+    "- {fault: partition, target: cp-1, from: worker-2, for: 1m, one-way: true, loss: 30}\n"
+
+START_TEST(a_released_rule_file_is_read_whole)
+{
+    static const int64_t durations_ms[] = {0, 0, 20000, 10000, 3600000, 60000};
+    int64_t seed = 0;
+    cleanup_json cJSON *rules = chaos_rules_parse("- seed: 7\n" RELEASED_RULES, &seed, NULL),
+                       *wanted = parse_yaml(RELEASED_RULES);
+    ck_assert(json_equal(rules, wanted));
+    ck_assert_int_eq(seed, 7);
+    for (int i = 0; i < (int)ARRAY_LEN(durations_ms); i++)
+        ck_assert_int_eq(chaos_rule_duration_ms(cJSON_GetArrayItem(rules, i)), durations_ms[i]);
+}
+END_TEST
+
 START_TEST(named_faults_may_list_hosts)
 {
     cleanup_json cJSON *rules =
@@ -112,6 +134,7 @@ int main(void)
     Suite *suite = suite_create("chaos");
     TCase *all = tcase_create("all");
     tcase_add_loop_test(all, mistakes_are_refused, 0, ARRAY_LEN(mistakes));
+    tcase_add_test(all, a_released_rule_file_is_read_whole);
     tcase_add_test(all, named_faults_may_list_hosts);
     tcase_add_loop_test(all, a_deck_has_every_kind_and_kills_every_workload, 0, 20);
     tcase_add_loop_test(all, a_killed_container_must_be_replaced, 0, ARRAY_LEN(recoveries));
