@@ -30,10 +30,9 @@ lint clang-tidy c_sources clang-tidy with_compiler_flags 'clang-tidy --quiet --c
 # clang-check is `clang -fsyntax-only` without a new process for each file.
 lint "clang compiles the older sources of the product and of fuzz targets" older_c_sources clang-check with_compiler_flags clang-check
 
-SHELLCHECK='shellcheck --severity=warning --format=gcc'
-lint "shellcheck on bash scripts" bash_scripts shellcheck on_all_processors "$SHELLCHECK \"\$@\""
+lint "shellcheck on bash scripts" bash_scripts shellcheck tests/lint/shellcheck
 # .shellcheckrc, which names bash, takes precedence over a script's first line.
-lint "shellcheck on sh scripts" sh_scripts shellcheck on_all_processors "$SHELLCHECK --shell=dash \"\$@\""
+lint "shellcheck on sh scripts" sh_scripts shellcheck shellcheck --severity=warning --format=gcc --shell=dash
 
 # One file at a time, because scripts in different directories may have the same module name.
 mypy_each() {

@@ -6,6 +6,7 @@ NODE_IP=192.0.2.10
 ROOT=$MACHINES/node
 LOGS=$ROOT/root/logs
 SOCKET=/run/containerd/containerd.sock
+# shellcheck disable=SC2034 # for k
 at=node KUBECTL_ON_MACHINE=(kubectl --kubeconfig /etc/kubernetes/admin.conf) KUBECTL_FLAGS=(--request-timeout=20s)
 kubeadm_phase() { on node /opt/kubernetes/kubeadm init phase "$@" --config /root/kubeadm.yaml; }
 store() {

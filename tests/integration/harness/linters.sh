@@ -28,6 +28,9 @@ printf '%s\n' old.c old.sh >>tests/lint/older.txt
 
 write good.c 'int good(void)' '{' '    return 0;' '}'
 write good.sh 'echo good' "$(comment '#' 140)"
+write helpers/outer.sh '. helpers/inner.sh'
+write helpers/inner.sh '# shellcheck disable=SC2034,SC2154' 'list=(a b) given=1' 'greet() { echo "$wanted"; }'
+write good-user.sh '. helpers/outer.sh' 'wanted=$given' 'greet'
 write good-sh '#!/bin/sh' 'echo good'
 write good.py 'from old import ONE' '' '' 'def good() -> int:' '    return ONE' "$(comment '#' 139)é"
 write tests/e2e/good.py 'def without_annotations(value):' '    return value'
@@ -56,6 +59,8 @@ write callee.c '#include "callee.h"' 'void fill(char *text)' '{' '    text[5] = 
 write old.c 'int old(int a) { int unused; return a; }'
 write bad.sh 'unused=1' "$(comment '#' 141)"
 write bad-bash '#!/usr/bin/env bash' 'unused=1'
+write bad-user.sh '. helpers/outer.sh' 'echo "$list"'
+write bad-caller.sh '. helpers/outer.sh' 'xargs greet'
 write bad-sh '#!/bin/sh -e' '[[ -e file ]]'
 write wide.sh 'unused=1'
 write tests/e2e/bad.py 'import os' "$(comment '#' 141)"
@@ -91,6 +96,8 @@ finds analysis clang-tidy "a missing #include" "include.c:3:.*'puts'"
 finds analysis "clang compiles" "a warning in an older file" 'old.c:1:.*unused-variable'
 finds analysis cppcheck "an overflow across two files" 'callee.c:4:.*ctuArrayIndex'
 for file in bad.sh bad-bash wide.sh; do finds analysis "shellcheck on bash" "an unused variable in $file" " $file:.*SC2034"; done
+finds analysis "shellcheck on bash" "a sourced array without an index" 'bad-user.sh:2:.*SC2128'
+finds analysis "shellcheck on bash" "a sourced function that is used as a program" 'bad-caller.sh:2:.*SC2033'
 finds analysis "shellcheck on sh" "bash syntax" 'bad-sh:2:.*SC3010'
 finds analysis mypy "a wrong type" ' bad.py:1:.*assignment'
 finds analysis mypy "a tool without annotations" 'bad-python:2:.*no-untyped-def'

@@ -4,6 +4,7 @@ newest=0 in_store=0
 backup_paths=() # backups, and the directories that restores set aside
 declare -A in_backup=()
 
+# shellcheck disable=SC2034 # for k
 KUBECTL_FLAGS=("--request-timeout=$((10 * PATIENCE))s")
 
 deploy_application() {
