@@ -9,7 +9,7 @@ KUBECTL_FLAGS=() KUBECTL_ON_MACHINE=(skiff kubectl) at=''
 # third of the rest, as kubectl parses its language's catalogue of help texts at each start and that one is nearly empty.
 k() {
     if [[ -n $at ]]; then
-        on "$at" "${KUBECTL_ON_MACHINE[@]}" "${KUBECTL_FLAGS[@]}" "$@"
+        on "$at" env LANG=fr_FR.UTF-8 "${KUBECTL_ON_MACHINE[@]}" "${KUBECTL_FLAGS[@]}" "$@"
     else
         GOMAXPROCS=1 GOGC=1000 LANG=fr_FR.UTF-8 patiently "$KUBECTL" "${KUBECTL_FLAGS[@]}" "$@"
     fi
