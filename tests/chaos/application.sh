@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `skiff chaos` in the sandbox: the manual's example, that every fault is real and is undone, other clusters, and a search.
-# suite: tier=ci seconds=200 needs=cluster covers=tools/skiff
+# suite: tier=full seconds=251 needs=cluster covers=tools/skiff
 # shellcheck disable=SC2016 # the commands' own shells expand these
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/documented-commands.sh

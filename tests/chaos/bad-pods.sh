@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Pods that fork without end, fill the disk, flood their log, eat memory, burn all processors or are exec'ed into without pause:
 # their node stays ready, other pods keep answering, the kubelet stays small and does not restart. Each has limits, as it should.
-# suite: tier=ci seconds=47 needs=cluster covers=kubelet
+# suite: tier=full seconds=46 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 test_namespace chaos-bad-pods

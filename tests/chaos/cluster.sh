@@ -5,7 +5,7 @@
 #   SABOTAGE=1             breaks each rule on purpose, and passes if the checks notice
 #   SLOW=1                 with a slow network, slow disks and slow processors, and a cold start before the faults
 #   INSTALLER=1            instead, builds clusters and cuts the power during each of skiff's commands
-# suite: tier=ci seconds=152 needs=host,examples covers=etcd-lite,apiserver,scheduler,controller-manager,kubelet
+# suite: tier=full seconds=131 needs=host,examples covers=etcd-lite,apiserver,scheduler,controller-manager,kubelet
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 [ $# -gt 0 ] || set -- 10 1 # as in `make test-all`

@@ -4,7 +4,7 @@
 #   tests/chaos/etcd-lite.sh [SECONDS [SEED]]     the seed chooses the faults and what the clients do; it is printed
 # Everything lives in namespaces of its own (processes, mounts, network), so nothing is left behind however the test ends.
 # With KEEP=1, or after a failure, the history and the members' logs stay in build/chaos/.
-# suite: tier=ci seconds=60 covers=etcd-lite
+# suite: tier=ci seconds=56 covers=etcd-lite
 set -u
 [ -n "${CHAOS_DIR:-}" ] || cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh

@@ -2,7 +2,7 @@
 # With a client writing all the while and another asking the Service, every control-plane process and every
 # kubelet is killed with SIGKILL in turn: no acknowledged write is lost, no pod restarts, the Service keeps
 # answering, everything heals without a hand.
-# suite: tier=ci seconds=43 needs=cluster covers=etcd-lite,apiserver,scheduler,controller-manager,kubelet
+# suite: tier=ci seconds=30 needs=cluster covers=etcd-lite,apiserver,scheduler,controller-manager,kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace chaos-kill
 work=$(mktemp -d)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The store in a deterministic simulation (tests/chaos/simulation/).
 #   tests/chaos/simulation.sh [SCHEDULES [FIRST-SEED]]
-# suite: tier=ci seconds=31 needs=uninstrumented covers=etcd-lite
+# suite: tier=ci seconds=37 needs=uninstrumented covers=etcd-lite
 # It needs uninstrumented programs, because its simulated system replaces the calls that open and map the coverage counters.
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh

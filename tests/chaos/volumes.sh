@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # tests/chaos/volumes.sh [SEEDS [FIRST-SEED [STEPS]]]: random uses of volumes, with lagging watches, lost replies, restarts and failing
 # CSI drivers. See tests/chaos/volumes/README.md. The logs of a seed stay in build/chaos/ if it fails, or with KEEP=1.
-# suite: tier=ci seconds=60 needs=host covers=kubelet,controller-manager,addons/local-path-provisioner
+# suite: tier=ci seconds=58 needs=host covers=kubelet,controller-manager,addons/local-path-provisioner
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 seeds=${1:-1} first=${2:-1} steps=${3:-200}

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Admission beside what the integration tests show: default classes, RuntimeClass, resize within limits; volumes in use stay.
-# suite: tier=ci seconds=18 needs=cluster covers=apiserver
+# suite: tier=ci seconds=11 needs=cluster covers=apiserver
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-admission
 cleanup() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # HorizontalPodAutoscalers: real pods under real load, the example that shows them, kubectl autoscale, custom resources.
-# suite: tier=ci seconds=64 needs=cluster covers=controller-manager
+# suite: tier=full seconds=48 needs=cluster covers=controller-manager
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-autoscaling
 trap 'k delete crd fleets.example.com --wait=false >/dev/null 2>&1; k delete ns "$NS" --wait=false >/dev/null 2>&1' EXIT

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `kubectl flow` goes from the symptom to the cause, whatever it is asked about, and leaves healthy applications alone.
 # It runs one case of tests/integration/flow/ for each source of evidence and each kind of repair. CASES names other cases or subjects.
-# suite: tier=ci seconds=118 needs=cluster covers=tools/flow
+# suite: tier=full seconds=137 needs=cluster covers=tools/flow
 . "$(dirname "$0")/../tools/cluster.sh"
 export PATH=$PWD/build/tools:$PATH
 # shellcheck disable=SC2086 # a list

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # CertificateSigningRequests: asked for, approved or denied, signed, used; what each signer takes and who may do what.
-# suite: tier=ci seconds=17 needs=cluster covers=controller-manager,apiserver
+# suite: tier=ci seconds=12 needs=cluster covers=controller-manager,apiserver
 . "$(dirname "$0")/../tools/cluster.sh"
 WORK=$(mktemp -d)
 CSRS=(e2e-jane e2e-denied e2e-node e2e-node-2 e2e-serving e2e-bad-serving e2e-other e2e-short)

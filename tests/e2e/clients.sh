@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Client libraries, unmodified: npm's @kubernetes/client-node and Debian's python3-kubernetes.
-# suite: tier=ci seconds=22 needs=cluster,clients covers=apiserver,common/http
+# suite: tier=full seconds=13 needs=cluster,clients covers=apiserver,common/http
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-clients
 export NS BUSYBOX

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Containers that end at any moment beside probes, hooks and `kubectl exec`: their neighbours live on, their last words are kept. And what
 # containers without root may do in their network.
-# suite: tier=ci seconds=57 needs=cluster covers=kubelet,runtime/containerd-shim
+# suite: tier=full seconds=56 needs=cluster covers=kubelet,runtime/containerd-shim
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-ends
 field() { kn get pod "$1" -o jsonpath="$2"; }

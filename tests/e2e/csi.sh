@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Volumes of a CSI driver (csi/driver.py, on worker-1): registration, staging and publishing, volumes inline in pods, what
 # happens when kubelet or driver are killed meanwhile, and that nothing stays behind.
-# suite: tier=ci seconds=63 needs=cluster covers=kubelet
+# suite: tier=full seconds=62 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 test_namespace e2e-csi

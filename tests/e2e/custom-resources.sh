@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Custom resources among the others: garbage collection, namespaces that go, roles, and kubectl of all releases.
-# suite: tier=ci seconds=30 needs=cluster,clients covers=apiserver,controller-manager
+# suite: tier=full seconds=32 needs=cluster,clients covers=apiserver,controller-manager
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-custom
 # kubectl remembers what it discovered under its home: not what an earlier run left.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The examples that keep data: PostgreSQL and Redis with a replica each, logs collected from all nodes. A pod is killed, then a node: the data is there,
 # and the replicas go on.
-# suite: tier=ci seconds=69 needs=cluster,examples covers=deploy/examples,kubelet,addons/local-path-provisioner
+# suite: tier=full seconds=69 needs=cluster,examples covers=deploy/examples,kubelet,addons/local-path-provisioner
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-databases
 lost=

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A device plugin (devices/plugin.py, on worker-1), the PodResources API, the static CPU policy,
 # drop-in configuration files and the node's logs.
-# suite: tier=ci seconds=20 needs=cluster covers=kubelet
+# suite: tier=full seconds=18 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 test_namespace e2e-devices

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # PodDisruptionBudgets: their status follows the pods, evictions ask them, kubectl drain waits for them.
-# suite: tier=ci seconds=35 needs=cluster covers=controller-manager,apiserver
+# suite: tier=ci seconds=28 needs=cluster covers=controller-manager,apiserver
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-disruption
 web web 3 >/dev/null

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The commands in the manual work as typed and print what it shows (tests/tools/documented-commands.sh says which are found), every
 # program answers --help, and `skiff image` takes what the manual says.
-# suite: tier=ci seconds=161 needs=cluster,examples,ipv4 covers=docs,README.md
+# suite: tier=full seconds=129 needs=cluster,examples,ipv4 covers=docs,README.md
 # It needs IPv4, because it compares with the manual's output, which shows IPv4 addresses.
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 . "$(dirname "$0")/../tools/cluster.sh"

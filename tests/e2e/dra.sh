@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Claimed devices from ResourceSlice to container, with a DRA driver on worker-1 (dra/driver.py).
-# suite: tier=ci seconds=25 needs=cluster covers=kubelet,scheduler
+# suite: tier=full seconds=14 needs=cluster covers=kubelet,scheduler
 # shellcheck source=tests/tools/cluster.sh
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-dra

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Gateway API: classes, Gateways with addresses of their own, HTTPRoutes with their conditions, matches in the order of the specification,
 # filters, weights, timeouts, TLS; what is not allowed or wrong is not served; definitions that come and go while the controllers run.
-# suite: tier=ci seconds=61 needs=cluster covers=addons/ingress-controller
+# suite: tier=full seconds=61 needs=cluster covers=addons/ingress-controller
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-gateway
 OTHER=e2e-gateway-other

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The history that `kubectl flow` prints, the kubeconfigs that it takes, and who may read and report steps. SHOW=1 also prints each tree.
-# suite: tier=ci seconds=43 needs=cluster covers=tools/flow
+# suite: tier=full seconds=35 needs=cluster covers=tools/flow
 . "$(dirname "$0")/../tools/cluster.sh"
 export PATH=$PWD/build/tools:$PATH
 work=$(mktemp -d)

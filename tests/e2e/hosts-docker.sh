@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `make up HOSTS=docker`: the same cluster on hosts that are containers, of an engine of its own; it stands beside the one of the other suites.
-# suite: tier=ci seconds=199 needs=host,docker,ipv4 covers=deploy/docker,deploy/hosts
+# suite: tier=full seconds=103 needs=host,docker,ipv4 covers=deploy/docker,deploy/hosts
 # It needs IPv4, because it has its own sandbox, and Docker's network needs IPv4.
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Volumes that are images: what containers see of them, images that come late, garbage collection, a kubelet that is killed at
 # any moment, and that nothing stays behind.
-# suite: tier=ci seconds=91 needs=cluster covers=kubelet
+# suite: tier=full seconds=52 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 test_namespace e2e-image-volumes

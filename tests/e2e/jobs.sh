@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Jobs and CronJobs with real pods: indexes, policies, deadlines, rest, schedules; each pod counts once though the controller is killed.
-# suite: tier=ci seconds=38 needs=cluster covers=controller-manager
+# suite: tier=full seconds=39 needs=cluster covers=controller-manager
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-jobs
 spec() { # fields of a Job, a line for the shell

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What a user does with a running pod, with several kubectl releases: logs with each of its options, debug in its three ways, cp of
 # folders, attach and run with a terminal. What else goes as a stream is in streams.sh.
-# suite: tier=ci seconds=65 needs=cluster,clients covers=kubelet,apiserver
+# suite: tier=full seconds=72 needs=cluster,clients covers=kubelet,apiserver
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/dialogue.sh
 test_namespace e2e-kubectl-pods

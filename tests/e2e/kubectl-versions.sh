@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The same day's work with several kubectl releases; what they print is compared with what they print
 # against Kubernetes (columns and messages).
-# suite: tier=ci seconds=67 needs=cluster,clients covers=apiserver
+# suite: tier=full seconds=77 needs=cluster,clients covers=apiserver
 . "$(dirname "$0")/../tools/cluster.sh"
 # kubectl keeps for hours what it discovered: here each run discovers anew.
 HOME=$(mktemp -d)

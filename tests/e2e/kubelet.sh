@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What a kubelet does with a pod: restart policies, probes, volumes, environment, termination, resources,
 # and that a restarted kubelet restarts no container.
-# suite: tier=ci seconds=98 needs=cluster covers=kubelet,runtime/containerd-shim
+# suite: tier=ci seconds=37 needs=cluster covers=kubelet,runtime/containerd-shim
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-kubelet
 pod() { # name, extra pod spec (flow YAML), container fields

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The endpoints that kube-prometheus scrapes, with its permissions, and the values of the metrics
 # that the stock alerts read after the events that they describe.
-# suite: tier=ci seconds=17 needs=cluster covers=apiserver,scheduler,controller-manager,kubelet,kube-proxy
+# suite: tier=full seconds=11 needs=cluster covers=apiserver,scheduler,controller-manager,kubelet,kube-proxy
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-monitoring
 trap 'k delete ns,clusterrole,clusterrolebinding "$NS" --wait=false >/dev/null 2>&1

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A new pod is under its NetworkPolicies before its first container starts, even if kube-proxy is stopped or restarts.
-# suite: tier=ci seconds=35 needs=cluster covers=kube-proxy,runtime/cni
+# suite: tier=ci seconds=22 needs=cluster covers=kube-proxy,runtime/cni
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-policy-start
 signal_proxy() { on worker-1 kill "-$1" "$(component_pid worker-1 kube-proxy)"; }

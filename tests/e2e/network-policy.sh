@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # NetworkPolicies between real pods on two nodes: both directions, all kinds of peers and ports, and what must never be cut.
-# suite: tier=ci seconds=29 needs=cluster,ipv4 covers=kube-proxy
+# suite: tier=ci seconds=21 needs=cluster,ipv4 covers=kube-proxy
 # It needs IPv4, because it has IPv4 ranges in its policies, and servers that listen on 0.0.0.0.
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-policy

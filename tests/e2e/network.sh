@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Services as kube-proxy makes them: cluster IPs, node ports, UDP, affinity, no endpoints, hairpin, across nodes.
-# suite: tier=ci seconds=65 needs=cluster,ipv4 covers=kube-proxy,runtime/cni
+# suite: tier=full seconds=57 needs=cluster,ipv4 covers=kube-proxy,runtime/cni
 # It needs IPv4, because it names IPv4 addresses, routes and nftables tables.
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-network

@@ -2,7 +2,7 @@
 # What Kubernetes' conformance descriptions for sig-node promise of a pod, and the other suites don't look at: defaults of images,
 # names and /etc/hosts, DNS, namespaces, the downward API, termination messages, gRPC probes, readiness gates, hooks, sidecars' order,
 # deadlines, restarts, what a node refuses. All pods start side by side.
-# suite: tier=ci seconds=64 needs=cluster covers=kubelet
+# suite: tier=full seconds=55 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-conformance
 WORK=$(mktemp -d)

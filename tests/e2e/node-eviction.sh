@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A node under pressure: conditions, taints, ranking, evicted pods, refused pods; limits of local storage.
-# suite: tier=ci seconds=40 needs=cluster covers=kubelet
+# suite: tier=full seconds=36 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 test_namespace e2e-node-eviction

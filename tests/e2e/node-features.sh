@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The kubelet's features that depend on its version and gates: declared features, resizing init containers, the Pods API,
 # safe sysctls and the longest restart back-off.
-# suite: tier=ci seconds=25 needs=cluster covers=kubelet
+# suite: tier=full seconds=18 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 test_namespace e2e-node-features

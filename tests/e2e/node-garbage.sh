@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What a kubelet keeps in bounds: logs of running containers (and who follows them), images, dead containers.
-# suite: tier=ci seconds=32 needs=cluster covers=kubelet
+# suite: tier=full seconds=42 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 test_namespace e2e-node-garbage

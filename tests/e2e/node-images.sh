@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Images from a registry with TLS and basic authentication: pull policies, pull secrets, back-off, parallel pulls,
 # credential provider plug-ins.
-# suite: tier=ci seconds=35 needs=cluster covers=kubelet
+# suite: tier=full seconds=48 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 test_namespace e2e-node-images

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What a pod may do on its node: users, groups, capabilities, seccomp, mounts, sysctls; its control groups, OOM scores and
 # limits; the node's allocatable; graceful shutdown of a node.
-# suite: tier=ci seconds=45 needs=cluster covers=kubelet,runtime/containerd-shim
+# suite: tier=ci seconds=39 needs=cluster covers=kubelet,runtime/containerd-shim
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 test_namespace e2e-node-security

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What a kubelet says of its node, and to whom: resource usage, kubectl top, delegated authentication and authorization.
-# suite: tier=ci seconds=21 needs=cluster covers=kubelet
+# suite: tier=ci seconds=17 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-node-stats
 PKI=$(mktemp -d) # a host does not see the cluster's

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A node that dies: not ready, tainted, its pods evicted and made anew elsewhere; it returns by itself.
-# suite: tier=ci seconds=82 needs=cluster covers=controller-manager,kubelet
+# suite: tier=full seconds=70 needs=cluster covers=controller-manager,kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-nodes
 web web 4 >/dev/null

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # An operator's second day: the manual's procedures for the sandbox, typed one after the other, and `make up` with a host off and a
 # namespace being deleted.
-# suite: tier=ci seconds=77 needs=cluster covers=deploy,tools/skiff
+# suite: tier=full seconds=54 needs=cluster covers=deploy,tools/skiff
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/manual.sh
 test_namespace e2e-operating

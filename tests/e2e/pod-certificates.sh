@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Pods mount ClusterTrustBundles, and get certificates from a signer that this suite plays with kubectl and openssl.
-# suite: tier=ci seconds=30 needs=cluster covers=kubelet
+# suite: tier=full seconds=28 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-pod-certificates
 WORK=$(mktemp -d)

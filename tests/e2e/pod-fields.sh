@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Pod fields that are rarely used have their effect; those that cannot have it are dropped or draw a warning.
-# suite: tier=ci seconds=19 needs=cluster covers=kubelet
+# suite: tier=full seconds=13 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 test_namespace e2e-fields

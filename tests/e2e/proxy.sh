@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Through the API server to pods, services and kubelets: kubectl proxy, kubectl get --raw.
-# suite: tier=ci seconds=9 needs=cluster covers=apiserver
+# suite: tier=ci seconds=4 needs=cluster covers=apiserver
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-proxy
 WORK=$(mktemp -d)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The sandbox as the user's shell sees it: NodePort and LoadBalancer Services on 127.0.0.1, and `skiff status`.
-# suite: tier=ci seconds=19 needs=cluster covers=tools/sandbox-relay,deploy/sandbox
+# suite: tier=ci seconds=16 needs=cluster covers=tools/sandbox-relay,deploy/sandbox
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace published-ports

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `kubectl flow URL` names the Service that really answers a request, and the true cause when none does. Each verdict is compared with what
 # curl gets.
-# suite: tier=ci seconds=51 needs=cluster covers=tools/flow
+# suite: tier=full seconds=50 needs=cluster covers=tools/flow
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-path
 DEFINITIONS=tests/e2e/gateway/definitions.yaml

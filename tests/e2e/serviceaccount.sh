@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Pods act as their service account: with the token in their volume they call the API, as far as RBAC lets them.
-# suite: tier=ci seconds=5 needs=cluster covers=apiserver,kubelet
+# suite: tier=ci seconds=3 needs=cluster covers=apiserver,kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-serviceaccount
 kn apply -f - >/dev/null <<YAML

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The same pods, and the same changes to them, on a real kubelet and on a simulated node: statuses and Events must be equal.
 # Each pod has a command for the real node, and an annotation that asks the simulated one for the same.
-# suite: tier=ci seconds=45 needs=cluster covers=tools/hollow-nodes
+# suite: tier=full seconds=68 needs=cluster covers=tools/hollow-nodes
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-simulated
 . tests/tools/test-plane.sh

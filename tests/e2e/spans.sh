@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Every component reports its steps to the flow collector, and revisions link them into one chain.
-# suite: tier=ci seconds=12 needs=cluster covers=tools/flow
+# suite: tier=ci seconds=7 needs=cluster covers=tools/flow
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace spans

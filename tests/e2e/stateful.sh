@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # StatefulSets and DaemonSets with real pods: names, data that outlives pods, revisions with kubectl rollout, nodes drained, controllers killed as they work.
-# suite: tier=ci seconds=46 needs=cluster covers=controller-manager
+# suite: tier=ci seconds=39 needs=cluster covers=controller-manager
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-stateful
 get() { kn get "$1" "$2" -o jsonpath="$3"; }

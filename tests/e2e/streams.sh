@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What goes through the apiserver and the kubelet as a stream: exec, cp, attach, run -i, port-forward, with several kubectl
 # releases; and that nothing stays behind when the streams are over.
-# suite: tier=ci seconds=71 needs=cluster,clients covers=apiserver,kubelet,runtime/containerd-shim,common/http
+# suite: tier=full seconds=67 needs=cluster,clients covers=apiserver,kubelet,runtime/containerd-shim,common/http
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-streams
 WORK=$(mktemp -d)

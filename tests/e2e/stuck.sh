@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `kubectl flow` names the true cause for applications that are all broken at once, each in another way, and for components that
 # are stopped. SHOW=1 also prints what it says about each.
-# suite: tier=ci seconds=65 needs=cluster covers=tools/flow
+# suite: tier=full seconds=66 needs=cluster covers=tools/flow
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/e2e/stuck/applications.sh
 export PATH=$PWD/build/tools:$PATH

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Connections while what serves them is killed: kube-proxy, a DNS pod, an ingress controller, a pod, a node. Those to living pods go
 # on without a failure; none is refused for longer than a readiness period (a probe each second that may fail three times).
-# suite: tier=ci seconds=98 needs=cluster covers=kube-proxy,addons/dns,addons/ingress-controller
+# suite: tier=full seconds=93 needs=cluster covers=kube-proxy,addons/dns,addons/ingress-controller
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/traffic.sh
 test_namespace e2e-under-traffic

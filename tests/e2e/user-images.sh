@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The user's images: what `skiff image` puts into them, how they are named, and that workers which were off or are replaced get them.
 # Also what `skiff host-replace` says when the store has no quorum.
-# suite: tier=ci seconds=80 needs=cluster covers=tools/skiff,deploy/images
+# suite: tier=full seconds=55 needs=cluster covers=tools/skiff,deploy/images
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-user-images
 work=$(mktemp -d)

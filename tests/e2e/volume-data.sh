@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The kubelet gives a pod its own data and no other, and destroys none: sub-paths, replaced claims, node affinity, local
 # directories and devices, and the directories of local-path volumes.
-# suite: tier=ci seconds=45 needs=cluster covers=kubelet,addons/local-path-provisioner
+# suite: tier=ci seconds=63 needs=cluster covers=kubelet,addons/local-path-provisioner
 # shellcheck source=/dev/null
 . "$(dirname "$0")/../tools/cluster.sh"
 # shellcheck source=/dev/null

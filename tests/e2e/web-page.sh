@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The page of `kubectl flow --web`, in headless Chromium: the demo is deployed, scaled and broken, components stop and a node is lost, and the
 # page shows each as it happens. SCREENSHOTS=DIRECTORY keeps pictures of it.
-# suite: tier=ci seconds=206 needs=cluster,browser covers=tools/flow
+# suite: tier=full seconds=290 needs=cluster,browser covers=tools/flow
 . "$(dirname "$0")/../tools/cluster.sh"
 export NS=e2e-page KUBECTL
 work=$(mktemp -d)

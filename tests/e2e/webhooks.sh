@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Admission webhooks, with servers of Node.js in a pod (webhooks/server.js): they change and refuse writes, are asked again, and harm nobody
 # else when they hang, lie, die or answer megabytes.
-# suite: tier=ci seconds=61 needs=cluster covers=apiserver
+# suite: tier=ci seconds=63 needs=cluster covers=apiserver
 . "$(dirname "$0")/../tools/cluster.sh"
 WORK=$(mktemp -d)
 configurations() { k delete validatingwebhookconfiguration,mutatingwebhookconfiguration -l e2e=webhooks --ignore-not-found >/dev/null 2>&1; }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Workloads that end or cannot start: a pod is not finished before its sidecars are, and repeated failures to create a pod are one event.
-# suite: tier=ci seconds=9 needs=cluster covers=controller-manager,kubelet
+# suite: tier=ci seconds=6 needs=cluster covers=controller-manager,kubelet
 # shellcheck source=tests/tools/cluster.sh
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-workload-ends

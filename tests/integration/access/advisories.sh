@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The apiserver's guards against the faults in Kubernetes' security advisories (advisories.py, docs/reference/advisories.md).
 # The suite has a network of its own, because the apiserver does not proxy to loopback addresses.
-# suite: tier=ci seconds=4 covers=apiserver
+# suite: tier=ci seconds=3 covers=apiserver
 [ -n "${OWN_NETWORK:-}" ] || OWN_NETWORK=1 exec unshare --net "$BASH" "$0" "$@"
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Two control planes change their encryption one at a time, and each must always read what the other writes.
-# suite: tier=ci seconds=35 needs=machines covers=apiserver,tools/skiff
+# suite: tier=ci seconds=60 needs=machines covers=apiserver,tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Encryption at rest: every provider, rotation of keys, a server that lacks a key, and what the store's files hold afterwards.
-# suite: tier=ci seconds=25 covers=apiserver
+# suite: tier=ci seconds=22 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

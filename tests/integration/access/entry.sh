@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # entry.sh [SCENARIO...]: what a request passes before it is served: fairness, authentication, authorization, audit, tracing, admission.
 # The scenarios are in entry/; tests/conformance/entry/run gives the same ones to kube-apiserver.
-# suite: tier=ci seconds=67 covers=apiserver
+# suite: tier=ci seconds=49 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The programs are compiled with the flags of common/hardening.mk, and their files show it.
-# suite: tier=ci seconds=5 needs=uninstrumented covers=common/hardening.mk
+# suite: tier=ci seconds=9 needs=uninstrumented covers=common/hardening.mk
 # It needs uninstrumented programs, because instrumented builds leave the hardening flags out.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

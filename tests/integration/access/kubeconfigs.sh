@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The fields of a kubeconfig that restrict a client: proxy-url, tls-server-name and impersonation. Needs tinyproxy and microsocks.
-# suite: tier=ci seconds=6 covers=common/client
+# suite: tier=ci seconds=5 covers=common/client
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

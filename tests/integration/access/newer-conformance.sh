@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What Kubernetes' current conformance tests require where conformance/run skips or lacks them (entry/conformance.py).
 # With STORE=etcd and CP_APISERVER_PROGRAM, kube-apiserver gets the same requests.
-# suite: tier=ci seconds=8 covers=apiserver
+# suite: tier=ci seconds=4 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [[ -n ${OWN_NETWORK:-} ]] || OWN_NETWORK=1 exec unshare --net bash tests/integration/access/newer-conformance.sh

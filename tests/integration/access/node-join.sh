@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A node joins a control plane: systemd notifications, TLS bootstrapping, the approval and rotation of certificates,
 # failover between API servers and pinned images. All components are real, and so is containerd.
-# suite: tier=ci seconds=56 needs=host covers=kubelet,controller-manager,apiserver
+# suite: tier=ci seconds=60 needs=host covers=kubelet,controller-manager,apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [ -n "${NODE_JOIN_APART:-}" ] || NODE_JOIN_APART=1 exec tests/tools/apart bash tests/integration/access/node-join.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Least privilege: the default roles beside Kubernetes', what an upgrade removes, the controllers' accounts, and the view of pods.
-# suite: tier=ci seconds=18 covers=apiserver,controller-manager
+# suite: tier=ci seconds=17 covers=apiserver,controller-manager
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

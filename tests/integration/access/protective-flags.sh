@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A flag that asks for protection has its effect, or is reported. Harmless ones raise no alarm, and a mistyped value is an error.
-# suite: tier=ci seconds=4 covers=apiserver,kubelet,common/component
+# suite: tier=ci seconds=5 covers=apiserver,kubelet,common/component
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

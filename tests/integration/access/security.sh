@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Machines with systemd: the control plane's confinement and ports, revoking access, and rotating the key that encrypts Secrets.
-# suite: tier=ci seconds=111 needs=machines covers=tools/skiff,apiserver,deploy/package
+# suite: tier=ci seconds=62 needs=machines covers=tools/skiff,apiserver,deploy/package
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

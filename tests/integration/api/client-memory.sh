@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The apiserver's memory budget for unfinished uploads, slow readers and unauthenticated connections (client-memory.py).
-# suite: tier=ci seconds=34 covers=apiserver,common/http
+# suite: tier=full seconds=43 covers=apiserver,common/http
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

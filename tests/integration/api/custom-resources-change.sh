@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A definition that changes hundreds of times while its objects are read, written and watched: the apiserver keeps no form that nobody
 # uses any more. CHANGES=N says how often; CP_APISERVER_PROGRAM chooses another build (with a sanitizer memory is not measured).
-# suite: tier=ci seconds=37 covers=apiserver
+# suite: tier=full seconds=38 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

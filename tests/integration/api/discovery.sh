@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Discovery, OpenAPI, content types and health, over every resource that is served.
-# suite: tier=ci seconds=49 covers=apiserver
+# suite: tier=full seconds=54 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

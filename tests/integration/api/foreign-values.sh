@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The apiserver on values that kube-apiserver 1.34 has stored, and on values that nobody can read: while it runs, and after a restart.
 # tests/conformance/data/run --record renews the recording.
-# suite: tier=ci seconds=5 covers=apiserver
+# suite: tier=ci seconds=3 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

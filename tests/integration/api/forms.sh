@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Lists and watches in every form and media type, with and without gzip, say what a GET of each object says.
-# suite: tier=ci seconds=20 covers=apiserver,common/json
+# suite: tier=full seconds=22 covers=apiserver,common/json
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

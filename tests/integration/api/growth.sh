@@ -2,7 +2,7 @@
 # growth.sh [SEED [MANIFESTS [REGEX]]]: no request may crash or stall the apiserver. Requests of many shapes are sent at one size and at
 # ten times that size, and neither the instructions that they take (counted by callgrind) nor their heap may grow much faster. Requests
 # past the limits must be refused within 100 MB. SEED chooses which lists and maps of how many MANIFESTS grow; REGEX chooses shapes by name.
-# suite: tier=ci seconds=83 needs=uninstrumented covers=apiserver
+# suite: tier=full seconds=66 needs=uninstrumented covers=apiserver
 # It needs uninstrumented programs, because it measures memory or instructions.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # An apiserver that starts on a large store: what it answers while its watch caches are loading, and that every list is exact
 # while it is killed and restarted under load. STORE=etcd runs it on etcd.
-# suite: tier=ci seconds=15 covers=apiserver
+# suite: tier=ci seconds=12 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # With more than 1,000 pods the watch cache compresses them, and a restarted apiserver loads them in parallel. Every reader still gets
 # the objects that were written.
-# suite: tier=ci seconds=30 covers=apiserver
+# suite: tier=full seconds=26 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A kind, its rules and a subresource take lines in one file and in one schema (new-kind/), and nothing else.
-# suite: tier=ci seconds=7 needs=uninstrumented covers=apiserver
+# suite: tier=full seconds=3 needs=uninstrumented covers=apiserver
 # It needs uninstrumented programs, because it compiles its own.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

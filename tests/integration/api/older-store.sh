@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The store returns to an older state under a running apiserver, which must drop its caches and end its watches.
-# suite: tier=ci seconds=3 covers=apiserver
+# suite: tier=ci seconds=4 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

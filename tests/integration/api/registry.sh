@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Writes, to the letter: what is created, changed and deleted, what the server fills in, and how it refuses.
-# suite: tier=ci seconds=18 covers=apiserver
+# suite: tier=ci seconds=11 covers=apiserver
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

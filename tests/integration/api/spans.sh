@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The spans that the control plane sends to an OpenTelemetry collector, and client-go's metrics.
 # OTLP_DECODER=official PYTHON=PATH also decodes them with opentelemetry-proto, which that Python must have.
-# suite: tier=ci seconds=15 covers=apiserver,scheduler,controller-manager
+# suite: tier=full seconds=15 covers=apiserver,scheduler,controller-manager
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

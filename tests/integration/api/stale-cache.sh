@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Server-side apply on an apiserver whose cache has not yet seen that another one created the object.
-# suite: tier=ci seconds=4 covers=apiserver
+# suite: tier=ci seconds=5 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

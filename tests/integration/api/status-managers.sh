@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # managedFields in deletions and in writes to the status, which parse only the entries that they need (apiserver/apply/unparsed.h).
-# suite: tier=ci seconds=3 covers=apiserver
+# suite: tier=ci seconds=4 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

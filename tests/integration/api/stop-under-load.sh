@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # tests/integration/api/stop-under-load.sh [ROUNDS]: an apiserver and a store member get SIGTERM while clients connect, watch, read and write.
 # Both must exit with status 0.
-# suite: tier=ci seconds=7 covers=apiserver,etcd-lite,common/http
+# suite: tier=ci seconds=6 covers=apiserver,etcd-lite,common/http
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

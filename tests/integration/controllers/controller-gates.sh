@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What feature gates and versions change in the controllers and the scheduler, on nodes without kubelets (controller-gates.py).
-# suite: tier=ci seconds=6 covers=controller-manager,scheduler
+# suite: tier=ci seconds=9 covers=controller-manager,scheduler
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

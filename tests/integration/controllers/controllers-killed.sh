@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The controllers of workloads are killed between their writes, again and again: no pod too many, none counted twice, no claim lost
 # (controllers-killed.py). SEEDS='7 8' runs once with each seed.
-# suite: tier=ci seconds=14 covers=controller-manager
+# suite: tier=ci seconds=5 covers=controller-manager
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

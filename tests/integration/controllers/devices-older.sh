@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # DRA with an apiserver that is older than the scheduler and the controllers, and is then upgraded (devices/older.py).
-# suite: tier=ci seconds=6 covers=scheduler,controller-manager
+# suite: tier=ci seconds=3 covers=scheduler,controller-manager
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The scheduler allocates ResourceClaims and the controller frees them, on nodes without kubelets (devices.py).
-# suite: tier=ci seconds=12 covers=scheduler,controller-manager
+# suite: tier=ci seconds=14 covers=scheduler,controller-manager
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

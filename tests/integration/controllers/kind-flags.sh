@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The effects of control plane flags that kind configurations commonly set.
-# suite: tier=ci seconds=3 covers=apiserver,scheduler,controller-manager
+# suite: tier=ci seconds=5 covers=apiserver,scheduler,controller-manager
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # StorageVersionMigrations, by a controller-manager with its own rights (storage-migration.py).
-# suite: tier=ci seconds=13 covers=controller-manager
+# suite: tier=ci seconds=7 covers=controller-manager
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A controller-manager and a scheduler keep running, without flags of their own, while the apiserver is restarted with fewer and
 # with more APIs.
-# suite: tier=ci seconds=10 covers=controller-manager,scheduler,common/client
+# suite: tier=ci seconds=9 covers=controller-manager,scheduler,common/client
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A sandbox inside tests/tools/apart survives `make down` outside it, and a suite's clients compete with its pods as one group.
-# suite: tier=ci seconds=30 needs=host covers=deploy/down,deploy/lib.sh,tests/tools/apart
+# suite: tier=full seconds=31 needs=host covers=deploy/down,deploy/lib.sh,tests/tools/apart
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [[ -n ${1:-} ]] || exec tests/tools/apart bash "$0" outside # which stands for the user's machine

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # How `make bench` counts memory: the counters of both cgroup versions, and real processes of a known size.
-# suite: tier=ci seconds=3 needs=uninstrumented covers=tests/bench
+# suite: tier=full seconds=3 needs=uninstrumented covers=tests/bench
 # It needs uninstrumented programs, because it measures memory or instructions.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

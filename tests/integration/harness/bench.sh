@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # bench.sh SECTION...: these sections of `make bench` run at a tiny size and print all of their figures, whatever the values are.
-# suite: name=bench-api tier=full seconds=120 needs=uninstrumented covers=tests/bench arguments=api,clients,builds,custom,policies
-# suite: name=bench-store tier=full seconds=120 needs=uninstrumented covers=tests/bench arguments=start,store,store_bounds,elections
-# suite: name=bench-scale tier=full seconds=200 needs=uninstrumented covers=tests/bench arguments=controllers,scale,proxy,envtest
-# suite: name=bench-nodes tier=full seconds=200 needs=uninstrumented covers=tests/bench arguments=memory,machine,waterfall,boot,spans
-# suite: name=bench-pods tier=full seconds=60 needs=cluster,uninstrumented,ipv4 covers=tests/bench arguments=pods,kubelet,flow,dns,ingress
-# suite: name=bench-kind tier=full seconds=300 needs=host,docker,uninstrumented covers=tests/bench arguments=kind
+# suite: name=bench-api tier=full seconds=77 needs=uninstrumented covers=tests/bench arguments=api,clients,builds,custom,policies
+# suite: name=bench-store tier=full seconds=127 needs=uninstrumented covers=tests/bench arguments=start,store,store_bounds,elections
+# suite: name=bench-scale tier=full seconds=273 needs=uninstrumented covers=tests/bench arguments=controllers,scale,proxy,envtest
+# suite: name=bench-nodes tier=full seconds=248 needs=uninstrumented covers=tests/bench arguments=memory,machine,waterfall,boot,spans
+# suite: name=bench-pods tier=full seconds=47 needs=cluster,uninstrumented,ipv4 covers=tests/bench arguments=pods,kubelet,flow,dns,ingress
+# suite: name=bench-kind tier=full seconds=204 needs=host,docker,uninstrumented covers=tests/bench arguments=kind
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 for section; do

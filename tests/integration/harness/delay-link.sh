@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # tests/tools/delay-link, between two hosts on a bridge.
-# suite: tier=ci seconds=5 needs=host covers=tests/tools
+# suite: tier=full seconds=3 needs=host covers=tests/tools
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [ "${1:-}" = inside ] || exec tests/tools/apart tests/integration/harness/delay-link.sh inside

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # How suites are declared and chosen (tests/tools/suites), and that the tiers and the GitHub workflows leave none out.
-# suite: tier=ci seconds=8 covers=tests/run,tests/tools/suites,.github,Makefile
+# suite: tier=ci seconds=5 covers=tests/run,tests/tools/suites,.github,Makefile
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 work=$(mktemp -d)
@@ -61,6 +61,10 @@ in_ci=$(tests/tools/suites --tier quick,ci)
 for component in "${components[@]}"; do
     check_output "a suite of CI covers $component" "[ ,/]$component(,|\$)" echo "$in_ci"
 done
+# Five or six suites run at a time. Within these sums, .ci/run keeps to 35 minutes on two cores of a 2.0 GHz Xeon.
+declared_seconds() { tests/tools/suites --commands --tier "$1" | awk '{sum += $3} END {print sum}'; }
+check "the quick tier is within its budget" test "$(declared_seconds quick)" -le 1150
+check "and so is all of CI" test "$(declared_seconds quick,ci)" -le 5000
 sections=$(sed -n 's/.*sections=(\(memory.*\))$/\1 store_bounds/p' tests/bench/run)
 check_equal "each section of make bench has a suite" "$(xargs -n 1 <<<"$sections" | sort)" \
     "$(tests/tools/suites --commands | sed -n 's|.* tests/integration/harness/bench.sh ||p' | xargs -n 1 | sort)"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The tar archive for other distributions, on a machine that has none of Debian's libraries: a root with busybox, and runit linked beside it.
-# suite: tier=ci seconds=35 needs=host covers=deploy/package
+# suite: tier=full seconds=49 needs=host covers=deploy/package
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Every download is in deploy/dependencies/downloads.txt, a changed file is refused, no install script runs, and a program of Debian's
 # testing release falls back to stable. The scripts run in a copy of deploy/, against servers on loopback.
-# suite: tier=ci seconds=16 needs=host covers=deploy/dependencies
+# suite: tier=full seconds=17 needs=host covers=deploy/dependencies
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 [ "${1:-}" = apart ] || exec tests/tools/apart bash "$0" apart

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The directory of `make envtest`, started with envtest's flags by an ordinary user, in a root that has nothing else.
-# suite: tier=ci seconds=8 covers=deploy/package
+# suite: tier=full seconds=17 covers=deploy/package
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/kubectl.sh

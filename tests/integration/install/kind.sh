@@ -5,7 +5,7 @@
 #   ONLY=REGEX chooses among the set-ups in tests/platform/kind/set-ups/table.txt
 #   KIND=sid   the kind of Debian unstable instead of Debian 13's; KIND=0.23.0 takes that release from conda-forge
 #   DEBUG=1    keeps a cluster that fails, and opens a shell at the end
-# suite: tier=ci seconds=480 needs=host,docker covers=deploy/node-image,tools/skiff,tests/platform/kind
+# suite: tier=full seconds=403 needs=host,docker covers=deploy/node-image,tools/skiff,tests/platform/kind
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 if [ "${1:-}" != apart ]; then

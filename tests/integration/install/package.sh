@@ -3,7 +3,7 @@
 # depend on, and without a network.
 #   tests/integration/install/package.sh               these are copied from this machine
 #   tests/integration/install/package.sh RELEASE       they are downloaded, and apt installs the packages: bookworm, trixie
-# suite: tier=ci seconds=153 needs=host,shells covers=deploy/package
+# suite: tier=full seconds=164 needs=host,shells covers=deploy/package
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

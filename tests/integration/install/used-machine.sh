@@ -4,7 +4,7 @@
 #   STEP           only these of: up way_out proxy down init reset
 #   RUNTIMES=DIR   a containerd, ctr, crun and runc to use instead of Debian's; see `tests/conformance/build runtimes`
 #   DEBUG=1        opens a shell at the end, while the machine still runs
-# suite: tier=ci seconds=326 needs=host,machines,docker,uninstrumented covers=deploy,tools/skiff,tests/platform/used-machine
+# suite: tier=full seconds=226 needs=host,machines,docker,uninstrumented covers=deploy,tools/skiff,tests/platform/used-machine
 # It needs uninstrumented programs, because it compiles its own.
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Backups and restores on a machine whose configuration is behind links and whose store has a disk of its own.
-# suite: tier=ci seconds=95 needs=machines covers=tools/skiff,etcd-lite
+# suite: tier=ci seconds=39 needs=machines covers=tools/skiff,etcd-lite
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `skiff status` and the decision on a rollback look at effects: Ingresses, controllers, outside names and joining.
 # tests/chaos/machines/advice-effects.sh has the other effects and more settings.
-# suite: tier=ci seconds=70 needs=machines covers=tools/skiff
+# suite: tier=full seconds=76 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/advice.sh

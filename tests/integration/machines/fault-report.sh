@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A packaged program crashes on a machine. The manual's report has the crash and no credential, and the release's symbols explain it.
-# suite: tier=ci seconds=40 needs=machines covers=tools/skiff
+# suite: tier=full seconds=16 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Large disks run pods until 5 GiB are left, small ones until Kubernetes' percentages are, and a shortage is named.
 # A machine whose disk has lost the state file's content can still be reset.
-# suite: tier=ci seconds=37 needs=machines covers=tools/skiff
+# suite: tier=ci seconds=17 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -2,7 +2,7 @@
 # A machine on which neither crun nor overlayfs works, and which pulls through a mirror with its own CA and token authentication.
 # Then it gets images without a registry, other runtimes, drop-in files and another CNI.
 # With CONTAINERD=2 it runs containerd 2 from Debian's testing release, next to another instance of it.
-# suite: tier=ci seconds=106 needs=machines covers=tools/skiff,kubelet,runtime/containerd-shim
+# suite: tier=full seconds=113 needs=machines covers=tools/skiff,kubelet,runtime/containerd-shim
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

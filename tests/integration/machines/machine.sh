@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # One machine with systemd installs the package and types the commands of docs/tasks/machines.md, and some mistakes.
-# suite: tier=ci seconds=160 needs=machines covers=tools/skiff
+# suite: tier=ci seconds=91 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Four machines with systemd, in two subnets with a router between them: a cluster grows to three control planes and a worker, loses
 # machines, and shrinks again.
-# suite: tier=ci seconds=176 needs=machines covers=tools/skiff
+# suite: tier=full seconds=102 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A worker with nodeRegistration.offlineRestart boots after a power cut while all its packets are dropped, and after a shutdown without a network.
-# suite: tier=ci seconds=220 needs=machines covers=kubelet,kube-proxy,addons/dns,addons/ingress-controller
+# suite: tier=full seconds=149 needs=machines covers=kubelet,kube-proxy,addons/dns,addons/ingress-controller
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A machine with systemd shuts down with pods, has virtual addresses, and gets a worker whose disk is copied. `make chaos` has more.
-# suite: tier=ci seconds=105 needs=machines covers=tools/skiff
+# suite: tier=full seconds=74 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A machine as people set it up on an SD card: logs in memory, hardened mounts, data behind links, and a name server of its own.
-# suite: tier=ci seconds=40 needs=machines covers=tools/skiff
+# suite: tier=ci seconds=50 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

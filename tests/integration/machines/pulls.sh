@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Pulls from Docker's registry with tokens and redirects: pull secrets, mirrors, private and imported images, and damaged ones.
 # What takes longer is in tests/chaos/machines/pulls.sh.
-# suite: tier=ci seconds=55 needs=machines covers=kubelet,tools/skiff
+# suite: tier=full seconds=44 needs=machines covers=kubelet,tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/integration/machines/pulls/set-up.sh

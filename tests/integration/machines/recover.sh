@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Three control planes: one loses its data and is repaired; two are lost, the third recovers, and the two return.
-# suite: tier=ci seconds=110 needs=machines covers=tools/skiff,etcd-lite
+# suite: tier=ci seconds=65 needs=machines covers=tools/skiff,etcd-lite
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A machine with systemd gets wrong settings and broken packages, and its upgrades are interrupted. `make chaos` has more.
-# suite: tier=ci seconds=124 needs=machines covers=tools/skiff
+# suite: tier=ci seconds=98 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -7,7 +7,7 @@
 #   LAYOUT=mount                  the kind of every directory
 #   LATE_DISK=/var/lib/skiff      the mount point that the step late_disk leaves out
 #   FIRST_PACKAGE=skiff.deb       an earlier release that sets the machine up, and is then upgraded
-# suite: tier=ci seconds=118 needs=host,machines covers=tools/skiff
+# suite: tier=ci seconds=43 needs=host,machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [ -n "${SEQUENCES_APART:-}" ] || SEQUENCES_APART=1 exec tests/tools/apart bash tests/integration/machines/sequences.sh "$@"

@@ -2,7 +2,7 @@
 # Changes of settings that could delete or strand what the user has made: add-ons beside the user's own objects, a failed change of the
 # encryption, another containerd.root, the backup from before an upgrade, an external etcd, and the user's files at a reset.
 # setting-sequences.sh tries every setting. FIRST_PACKAGE=skiff.deb sets the machine up with an earlier release.
-# suite: tier=ci seconds=300 needs=machines covers=tools/skiff
+# suite: tier=ci seconds=423 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

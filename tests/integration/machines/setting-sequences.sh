@@ -6,7 +6,7 @@
 #   ONLY='^containerd'     the values, as a regular expression for the lines of values.txt
 #   PLAIN=1                each value once, in order, alone and without interruptions
 #   TARGET=worker          the machine that is changed, which then draws only from its own settings
-# suite: tier=ci seconds=190 needs=host,machines covers=tools/skiff
+# suite: tier=full seconds=175 needs=host,machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [ -n "${SEQUENCES_APART:-}" ] || SEQUENCES_APART=1 exec tests/tools/apart bash tests/integration/machines/setting-sequences.sh "$@"

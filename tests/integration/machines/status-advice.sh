@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Following the advice of `skiff status` makes a machine healthy. The other problems are in tests/chaos/machines/advice-*.sh.
-# suite: tier=ci seconds=170 needs=machines covers=tools/skiff
+# suite: tier=full seconds=204 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/advice.sh

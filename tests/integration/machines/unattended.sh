@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A machine with systemd, later with a worker, gets other addresses and wrong clocks, and nobody helps it. `make chaos` has more.
-# suite: tier=ci seconds=160 needs=machines covers=tools/skiff
+# suite: tier=full seconds=73 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

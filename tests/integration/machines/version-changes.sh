@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # kubernetesVersion and featureGates on a control plane and a worker: the cluster begins at the oldest version, is raised and lowered,
 # and keeps its pods and the objects that the oldest version hides.
-# suite: tier=ci seconds=120 needs=machines covers=tools/skiff
+# suite: tier=ci seconds=75 needs=machines covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The DNS server gets the same addresses from faulty upstream servers as the C library does.
-# suite: tier=ci seconds=10 covers=addons/dns
+# suite: tier=ci seconds=13 covers=addons/dns
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/integration/network/corefile/servers.sh

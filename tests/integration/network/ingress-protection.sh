@@ -2,7 +2,7 @@
 # A request for protection is enforced, or it blocks: client certificates, verified backends, mistyped rules, and the subjects of
 # ingress-nginx's security advisories. The real controller and its nginx run against a control plane without nodes.
 # Usage: [PARTS='paths ...'] ingress-protection.sh [SEED [COUNT]], which are those of the generated request paths.
-# suite: tier=ci seconds=40 covers=addons/ingress-controller
+# suite: tier=ci seconds=68 covers=addons/ingress-controller
 [ "${1:-}" != --help ] || { sed -n '2,4s/^# //p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/integration/network/ingress/image.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What nginx makes of Ingresses and their annotations: the controller's documents and the real nginx of its image, without a cluster. It has a
 # network of its own.
-# suite: tier=ci seconds=20 covers=addons/ingress-controller,common/ingress
+# suite: tier=ci seconds=21 covers=addons/ingress-controller,common/ingress
 # shellcheck disable=SC1091,SC2016,SC2154
 [ "${1:-}" != --help ] || { sed -n '2,3s/^# //p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A sandbox without IPv4 starts, and its add-ons answer. tests/platform/ipv6/run has the end-to-end suites on one.
-# suite: tier=ci seconds=16 covers=deploy/sandbox,kube-proxy,runtime/cni
+# suite: tier=full seconds=21 covers=deploy/sandbox,kube-proxy,runtime/cni
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/kubectl.sh

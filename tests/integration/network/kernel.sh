@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A machine whose kernel seems to lack numgen, fib and br_netfilter, and one that cannot run Services. tests/platform/vm/kernel.sh removes the real modules.
-# suite: tier=ci seconds=130 needs=machines covers=kube-proxy,tools/skiff
+# suite: tier=full seconds=50 needs=machines covers=kube-proxy,tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

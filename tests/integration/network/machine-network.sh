@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Machines with a network of their own: firewalls that end in REJECT, a name server on the loopback interface, a changing resolv.conf,
 # and a path that loses large packets.
-# suite: tier=ci seconds=180 needs=machines covers=kube-proxy,tools/skiff,addons/dns
+# suite: tier=full seconds=58 needs=machines covers=kube-proxy,tools/skiff,addons/dns
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Two control planes with public addresses that are not on their interfaces, and two workers with the same address behind different routers.
 # Pod traffic across NAT needs the kernel's WireGuard; see tests/platform/vm/nat.sh.
-# suite: tier=ci seconds=120 needs=machines covers=kube-proxy,tools/skiff
+# suite: tier=full seconds=59 needs=machines covers=kube-proxy,tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Services of type LoadBalancer on the nodes' own addresses: the controller-manager's --load-balancer-node-addresses with kube-proxy.
-# suite: tier=ci seconds=7 covers=kube-proxy,controller-manager
+# suite: tier=ci seconds=5 covers=kube-proxy,controller-manager
 . "$(dirname "$0")/../../lib.sh"
 . "$(dirname "$0")/pod-network/machines.sh"
 

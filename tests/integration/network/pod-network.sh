@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The pod network across subnets: direct routes and VXLAN, MTU, repairs after somebody else's changes, and kube-proxy --cleanup.
-# suite: tier=ci seconds=31 covers=kube-proxy,runtime/cni
+# suite: tier=ci seconds=30 covers=kube-proxy,runtime/cni
 . "$(dirname "$0")/../../lib.sh"
 . "$(dirname "$0")/pod-network/machines.sh"
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # How containerd starts Skiff's shim: with flags, and with the parameters of containerd 2.3 and later alone.
-# suite: tier=ci seconds=2 needs=host covers=runtime/containerd-shim
+# suite: tier=ci seconds=1 needs=host covers=runtime/containerd-shim
 . "$(dirname "$0")/../../lib.sh"
 cd "$(dirname "$0")/../../.." || exit 1
 [ "${1:-}" = inside ] || exec tests/tools/apart tests/integration/nodes/shim-start.sh inside

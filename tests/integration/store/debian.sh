@@ -1,7 +1,7 @@
 #!/bin/bash
 # The store on the other Debian release, and beside members of this one. `make test-debian` runs all there. The last line is
 # "N passed, N failed".
-# suite: tier=ci seconds=155 needs=host,uninstrumented covers=etcd-lite,tests/platform/debian
+# suite: tier=full seconds=140 needs=host,uninstrumented covers=etcd-lite,tests/platform/debian
 # It needs uninstrumented programs, because it compiles its own.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Members of etcd-lite come back at other peer URLs than the member list has, so that no majority could change the list.
-# suite: tier=ci seconds=13 covers=etcd-lite
+# suite: tier=ci seconds=9 covers=etcd-lite
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

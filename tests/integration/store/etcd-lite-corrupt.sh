@@ -2,7 +2,7 @@
 # One byte of a member's memory changes, as bad hardware does it: no checksum can tell, only members that compare what they have.
 # The cluster finds it after a compaction, and takes no more writes; the member finds it when it starts. It is replaced.
 # Needs etcd, etcdctl, jq, curl, gcc. The last line is "N passed, N failed".
-# suite: tier=ci seconds=18 covers=etcd-lite
+# suite: tier=ci seconds=15 covers=etcd-lite
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/store.sh

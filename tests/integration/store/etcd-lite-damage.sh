@@ -1,6 +1,6 @@
 #!/bin/bash
 # What power cuts and bad disks do to the store: torn first writes, zeroed sectors, lost metadata, and disks that stall.
-# suite: tier=ci seconds=18 covers=etcd-lite
+# suite: tier=ci seconds=17 covers=etcd-lite
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/bin/bash
 # libraft's calls reach the wrappers in etcd-lite/raft/aio.c, as strace sees them. Member 2 runs with --unsafe-no-fsync.
-# suite: tier=ci seconds=3 covers=etcd-lite
+# suite: tier=ci seconds=1 covers=etcd-lite
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Whom the store lets in, by which certificate, on each port; what it is told by the environment; and whose data it refuses. Needs etcd,
 # etcdctl, openssl, curl. The last line is "N passed, N failed".
-# suite: tier=ci seconds=19 covers=etcd-lite
+# suite: tier=ci seconds=18 covers=etcd-lite
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

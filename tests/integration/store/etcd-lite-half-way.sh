@@ -1,7 +1,7 @@
 #!/bin/bash
 # Leaders of etcd-lite are killed while a change of membership is half-way: each change is completed or was never made, the
 # cluster comes back, and every acknowledged write is there. Needs etcdctl, jq, curl. The last line is "N passed, N failed".
-# suite: tier=ci seconds=19 covers=etcd-lite
+# suite: tier=ci seconds=15 covers=etcd-lite
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A leader that gets SIGTERM hands over before it exits, so that nobody waits for an election timeout.
-# suite: tier=ci seconds=3 covers=etcd-lite
+# suite: tier=ci seconds=1 covers=etcd-lite
 [ "${1:-}" != --help ] || { sed -n '2s/^# //p' "$0"; exit 0; }
 set -u
 cd "$(dirname "$0")/../../.." || exit 1

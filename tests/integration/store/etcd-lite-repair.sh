@@ -1,6 +1,6 @@
 #!/bin/bash
 # A member with any kind of damage repairs itself from a healthy majority, and says what to do if there is none.
-# suite: tier=ci seconds=58 covers=etcd-lite
+# suite: tier=ci seconds=42 covers=etcd-lite
 [ "${1:-}" != --help ] || { sed -n '2s/^# //p' "$0"; exit 0; }
 set -u
 cd "$(dirname "$0")/../../.." || exit 1

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A new member of the store waits for a cluster that is down, and fetches its data over a narrow link.
-# suite: tier=ci seconds=25 needs=host covers=etcd-lite
+# suite: tier=ci seconds=19 needs=host covers=etcd-lite
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The store's TLS versions and cipher suites, for HTTP clients, gRPC clients and other members; and its other limits for clients.
-# suite: tier=ci seconds=12 covers=etcd-lite
+# suite: tier=ci seconds=7 covers=etcd-lite
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/store.sh

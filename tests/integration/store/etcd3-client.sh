@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # npm's etcd3, unmodified, against three members over TLS with client certificates.
 #   STORE=etcd tests/integration/store/etcd3-client.sh    holds the test itself against etcd
-# suite: tier=ci seconds=12 needs=clients covers=etcd-lite
+# suite: tier=full seconds=11 needs=clients covers=etcd-lite
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/store.sh

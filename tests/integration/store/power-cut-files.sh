@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Files that common/linux/durable.c writes into new directories survive every state that a power cut may leave.
-# suite: tier=ci seconds=8 covers=common/linux
+# suite: tier=ci seconds=3 covers=common/linux
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 tool=tests/tools/power_cut.py

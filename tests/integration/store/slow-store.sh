@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # An apiserver works with a store that is slower than each of its first time-outs.
-# suite: tier=ci seconds=15 covers=apiserver,etcd-lite
+# suite: tier=ci seconds=16 covers=apiserver,etcd-lite
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

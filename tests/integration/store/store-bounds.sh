@@ -2,7 +2,7 @@
 # What etcd-lite takes stays bounded: memory and disk with many keys, under overwrites, while snapshots are taken, after a
 # restart; and members that were away catch up by the files that they lack. tests/bench/store_bounds.sh measures times.
 # Memory here is anonymous memory. Mapped pages of the snapshot files are not bounded: the kernel reclaims them when it needs to.
-# suite: tier=ci seconds=23 needs=uninstrumented covers=etcd-lite
+# suite: tier=ci seconds=20 needs=uninstrumented covers=etcd-lite
 # It needs uninstrumented programs, because it measures memory or instructions.
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

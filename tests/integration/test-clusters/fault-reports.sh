@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What `skiff test` says about its faults, its variables and a failed start, and what a seed repeats.
-# suite: tier=ci seconds=20 covers=tools/skiff,apiserver
+# suite: tier=full seconds=29 covers=tools/skiff,apiserver
 # shellcheck disable=SC2016 # the commands' own shells expand these
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

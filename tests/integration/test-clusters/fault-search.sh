@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `skiff test --search` with tests that are broken, flaky, random or interrupted. faulty-operators.sh has the bugs that it must find.
-# suite: tier=ci seconds=25 covers=tools/skiff
+# suite: tier=full seconds=40 covers=tools/skiff
 # shellcheck disable=SC2016 # the commands' own shells expand these
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

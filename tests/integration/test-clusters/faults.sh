@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `skiff test --faults`: each kind of fault, the report, wrong rules, and that a real cluster cannot have faults.
-# suite: tier=ci seconds=10 covers=tools/skiff,apiserver,common/testing
+# suite: tier=ci seconds=3 covers=tools/skiff,apiserver,common/testing
 # shellcheck disable=SC2016 # the commands' own shells expand these
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # faulty-controllers.sh [SEED...]: Skiff's controller-manager, scheduler and simulated nodes converge under all faults.
-# suite: tier=ci seconds=60 covers=controller-manager,scheduler,tools/hollow-nodes
+# suite: tier=full seconds=38 covers=controller-manager,scheduler,tools/hollow-nodes
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/kubectl.sh

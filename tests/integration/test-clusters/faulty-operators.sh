@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # faulty-operators.sh [SEEDS]: `--search` shrinks four classic bugs to one fault each, and the corrected operators pass SEEDS seeds (5).
-# suite: tier=ci seconds=80 covers=tools/skiff,apiserver
+# suite: tier=full seconds=87 covers=tools/skiff,apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/test-plane.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Webhooks and APIServices under `skiff test`: refused with advice, led to localhost, or skipped.
-# suite: tier=ci seconds=8 covers=tools/skiff,apiserver
+# suite: tier=ci seconds=15 covers=tools/skiff,apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/kubectl.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Nodes that a test creates can ask to be simulated, also without --nodes.
-# suite: tier=ci seconds=20 covers=tools/skiff,tools/hollow-nodes
+# suite: tier=full seconds=17 covers=tools/skiff,tools/hollow-nodes
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/kubectl.sh

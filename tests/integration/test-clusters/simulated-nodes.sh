@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A chart on simulated nodes, slow pods, and a node that goes away. e2e-simulated-pods compares pods with real ones.
-# suite: tier=ci seconds=20 covers=tools/skiff,tools/hollow-nodes
+# suite: tier=ci seconds=12 covers=tools/skiff,tools/hollow-nodes
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/kubectl.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Simulated nodes refuse what a kubelet refuses without looking into an image. e2e-simulated-pods compares them with a real one.
-# suite: tier=ci seconds=20 covers=tools/skiff,tools/hollow-nodes
+# suite: tier=full seconds=15 covers=tools/skiff,tools/hollow-nodes
 # shellcheck disable=SC2016 # $(NAME) is for Kubernetes
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `skiff test --save` and --from. integration-envtest starts a copy under envtest.
-# suite: tier=ci seconds=15 covers=tools/skiff
+# suite: tier=ci seconds=14 covers=tools/skiff
 cd "$(dirname "$0")/../../.." || exit 1
 here=tests/integration/test-clusters
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `skiff test` as each Kubernetes version, as Helm and the nodes show it; its gates and APIs; and what snapshots remember of them.
-# suite: tier=ci seconds=15 covers=tools/skiff,tools/hollow-nodes
+# suite: tier=ci seconds=13 covers=tools/skiff,tools/hollow-nodes
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/kubectl.sh
