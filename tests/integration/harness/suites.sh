@@ -49,6 +49,7 @@ echo '#!/bin/bash' >"$work/tests/e2e/new.sh"
 check_fails "a suite without a declaration is refused" 'new.sh has no line' "$work/tests/tools/suites"
 
 # The project's own suites.
+check_lacks "the manual's example is not a suite" README tests/tools/suites --commands
 shards=$(sed -n 's/^ *shard: \[\(.*\)\]$/\1/p' .github/workflows/test.yaml | tr -d ,)
 check_equal "the workflow's shards hold each suite of make test-all once" "$(tests/run --list | sort)" \
     "$(for shard in $shards; do tests/run --list --shard "$shard"; done | sort)"
