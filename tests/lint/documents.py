@@ -58,7 +58,9 @@ def missing_files(document: Path, paths: list[str]) -> Iterator[str]:
         # A bare name in a directory's README means a file of that directory, or one of its tests.
         local = "/" not in name and document.name == "README.md" and document.parent != Path()
         prefixes = [f"{document.parent}/", f"{document.parent}/*/", "tests/*/"] if local else ["", f"{document.parent}/", "*/"]
-        if not any(fnmatch.filter(paths, os.path.normpath(prefix + name)) for prefix in prefixes):
+        ending = re.split(r"[*/]", name.rstrip("/."))[-1]
+        candidates = [path for path in paths if ending in path]
+        if not any(fnmatch.filter(candidates, os.path.normpath(prefix + name)) for prefix in prefixes):
             yield f"there is no file {name}"
 
 
