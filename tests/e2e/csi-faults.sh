@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The kubelet with a CSI driver (csi/driver.py) that is slow or fails: the order and the arguments of its calls, what is
 # repeated, what survives a restart, and expansion.
-# suite: tier=full seconds=42 needs=cluster covers=kubelet
+# suite: tier=ci seconds=42 needs=cluster covers=kubelet
 # shellcheck source=/dev/null
 . "$(dirname "$0")/../tools/cluster.sh"
 # shellcheck source=/dev/null

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Volumes of the kubelet alone (types of hostPath, updates, optional sources, modes, sub-paths, propagation), and PersistentVolumeClaims (dynamic, static, node affinity, protection, reclaim, expansion, ephemeral).
-# suite: tier=full seconds=60 needs=cluster covers=kubelet,controller-manager,addons/local-path-provisioner
+# suite: tier=ci seconds=60 needs=cluster covers=kubelet,controller-manager,addons/local-path-provisioner
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-volumes
 WORK=$(mktemp -d)

@@ -105,4 +105,9 @@ cut_power one
 at=spare
 must "a new one restores the backup" typed spare Restore
 check_equal "and can decrypt the Secret" Yg== "$(k get secret key -o 'jsonpath={.data.a}')"
+
+echo "-- removing the package keeps the data"
+must "the package is removed" on spare dpkg --remove skiff
+must "and installed again" install_package spare "$PACKAGE"
+check_equal "the Secret is still there" Yg== "$(k get secret key -o 'jsonpath={.data.a}')"
 finish
