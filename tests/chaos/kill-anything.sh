@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What is not a component of Kubernetes may die as well: supervisors, loggers, inits of hosts, shims, pause processes,
 # containers. After each kill the cluster is whole again by itself.
-# suite: tier=quick seconds=36 needs=cluster covers=deploy/sandbox,deploy/hosts,runtime/containerd-shim
+# suite: tier=quick seconds=15 needs=cluster covers=deploy/sandbox,deploy/hosts,runtime/containerd-shim
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace chaos-any
 web web 2 >/dev/null

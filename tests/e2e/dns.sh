@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Cluster DNS: the names of Services and pods as pods see them, other names from other servers, and a DNS server that dies.
-# suite: tier=quick seconds=36 needs=cluster covers=addons/dns
+# suite: tier=quick seconds=34 needs=cluster covers=addons/dns
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-dns
 ZONE=svc.cluster.local

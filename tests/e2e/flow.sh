@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The main flow: Deployment -> ReplicaSet -> Pods -> node -> containers -> status -> endpoints -> Service -> answer,
 # with the kubectl commands that a user's day is made of.
-# suite: tier=quick seconds=44 needs=cluster covers=apiserver,scheduler,controller-manager,kubelet,kube-proxy,runtime/cni,runtime/containerd-shim
+# suite: tier=quick seconds=30 needs=cluster covers=apiserver,scheduler,controller-manager,kubelet,kube-proxy,runtime/cni,runtime/containerd-shim
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-flow
 

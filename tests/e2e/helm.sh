@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Helm 4, unmodified: a chart of our own is installed, upgraded, rolled back, tested and removed.
-# suite: tier=quick seconds=35 needs=cluster covers=apiserver,controller-manager
+# suite: tier=quick seconds=29 needs=cluster covers=apiserver,controller-manager
 . "$(dirname "$0")/../tools/cluster.sh"
 HELM=$(tests/tools/helm) || {
     fail "helm is at hand" "it cannot be downloaded, and there is no helm on the PATH"

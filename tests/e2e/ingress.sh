@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Ingress: hosts, paths, TLS, annotations, what a bad Ingress can't do, and a rolling update under load without a failed request.
-# suite: tier=quick seconds=85 needs=cluster covers=addons/ingress-controller
+# suite: tier=quick seconds=63 needs=cluster covers=addons/ingress-controller
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/traffic.sh
 test_namespace e2e-ingress

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What becomes of a pod between its file or object and its end, beyond what kubelet.sh looks at: static pods and their
 # mirrors, ephemeral containers, in-place resize, restart policies of containers, RuntimeClass, hooks, namespaces, names.
-# suite: tier=quick seconds=42 needs=cluster covers=kubelet
+# suite: tier=quick seconds=29 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/dialogue.sh
 test_namespace e2e-lifecycle

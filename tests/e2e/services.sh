@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Services beyond cluster IPs: load balancers, traffic policies and their health checks, external IPs, topology, endpoints of a
 # user's own, UDP flows, IPv6.
-# suite: tier=quick seconds=57 needs=cluster,ipv4 covers=kube-proxy,controller-manager
+# suite: tier=quick seconds=50 needs=cluster,ipv4 covers=kube-proxy,controller-manager
 # It needs IPv4, because it names IPv4 addresses and ranges; it covers IPv6 on a dual-stack sandbox.
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-services

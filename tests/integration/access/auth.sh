@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Who may do what: RBAC, tokens of service accounts, reviews, and admission.
-# suite: tier=quick seconds=40 covers=apiserver
+# suite: tier=quick seconds=37 covers=apiserver
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What the apiserver refuses: stale tokens, writes without the right, and evictions and deletions that something guards (guards.py).
-# suite: tier=quick seconds=6 covers=apiserver
+# suite: tier=quick seconds=7 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Admission policies and the match conditions of webhooks, as a client sees them (policies.py).
-# suite: tier=quick seconds=4 covers=apiserver
+# suite: tier=quick seconds=3 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

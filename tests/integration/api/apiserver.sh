@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The store and the API, by curl and by kubectl: what a client may do, what it is told when it does wrong,
 # and what stays true when a process is killed. STORE=etcd runs the same against etcd.
-# suite: tier=quick seconds=27 covers=apiserver,etcd-lite,common/http
+# suite: tier=quick seconds=28 covers=apiserver,etcd-lite,common/http
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # apply.sh [RECORDING...]: server-side apply and managedFields for every kind, compared with recorded answers of kube-apiserver (apply/).
-# suite: tier=quick seconds=10 covers=apiserver
+# suite: tier=quick seconds=12 covers=apiserver
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

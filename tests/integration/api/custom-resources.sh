@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # CustomResourceDefinitions: what one defines is served by every apiserver, with kubectl as the judge.
-# suite: tier=quick seconds=19 covers=apiserver
+# suite: tier=quick seconds=23 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Every built-in resource beside those that the other tests live on: kubectl finds it by its names, makes one, prints
 # its columns, explains it, patches it and deletes it; wrong objects are refused field by field.
-# suite: tier=quick seconds=41 covers=apiserver
+# suite: tier=quick seconds=34 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The verbs to the letter: options, their errors, consistent pages, watches that begin with the state, patches and
 # server-side apply, as curl sees them.
-# suite: tier=quick seconds=32 covers=apiserver
+# suite: tier=quick seconds=37 covers=apiserver
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

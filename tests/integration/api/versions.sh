@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # --emulated-version, --feature-gates and --runtime-config: one store, whose apiserver is killed and started as each version in turn.
-# suite: tier=quick seconds=12 covers=apiserver
+# suite: tier=quick seconds=14 covers=apiserver
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The effects of seldom used fields in the apiserver, the scheduler and the controllers, on nodes without kubelets (field-effects.py).
-# suite: tier=quick seconds=6 covers=apiserver,scheduler,controller-manager
+# suite: tier=quick seconds=5 covers=apiserver,scheduler,controller-manager
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh

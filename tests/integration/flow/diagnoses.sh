@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `kubectl flow --load` gives the expected findings for every recording in tests/integration/flow/, and refuses other files. No sandbox is needed.
-# suite: tier=quick seconds=20 covers=tools/flow,tests/integration/flow
+# suite: tier=quick seconds=56 covers=tools/flow,tests/integration/flow
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 export KUBECONFIG=/nonexistent

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A crash fails the suite in which it happens, although all of its checks pass. Deliberate kills and refusals to start do not.
 # Each kind of crash is reported with a backtrace.
-# suite: tier=quick seconds=5 needs=host covers=tests/tools,common/program
+# suite: tier=quick seconds=9 needs=host covers=tests/tools,common/program
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 

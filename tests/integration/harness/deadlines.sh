@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A suite that hangs is ended and says what it was waiting for, and one that leaves a process behind does not hold up the others.
-# suite: tier=quick seconds=15 needs=host covers=tests/tools
+# suite: tier=quick seconds=17 needs=host covers=tests/tools
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What the runner prints for suites that pass and fail, which suites it takes for failed, and the JUnit XML.
-# suite: tier=quick seconds=4 covers=tests/tools
+# suite: tier=quick seconds=6 covers=tests/tools
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The checks of tests/lib.sh fail when they should, and the lint check finds the forms that do not.
-# suite: tier=quick seconds=7 covers=tests/lib.sh,tests/tools,tests/lint
+# suite: tier=quick seconds=4 covers=tests/lib.sh,tests/tools,tests/lint
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 work=$(mktemp -d)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `make down` in one checkout leaves the mount points that another checkout's sandbox needs, and the last one removes them.
-# suite: tier=quick seconds=3 needs=host covers=deploy/sandbox,deploy/down
+# suite: tier=quick seconds=2 needs=host covers=deploy/sandbox,deploy/down
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [ "${1:-}" = apart ] || exec tests/tools/apart bash "$0" apart

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The scripts that save a node's files as an image and unpack its volumes, in a small root directory with stand-ins for kubectl and ctr.
 # tests/platform/kind/prepared.sh tests them in real nodes.
-# suite: tier=quick seconds=10 needs=host covers=deploy/node-image
+# suite: tier=quick seconds=25 needs=host covers=deploy/node-image
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [ "${1:-}" = apart ] || exec tests/tools/apart bash "$0" apart

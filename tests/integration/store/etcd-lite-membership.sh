@@ -1,7 +1,7 @@
 #!/bin/bash
 # The membership of etcd-lite changes while clients write: 1 -> 3 -> 5 -> 1 members over TLS, driven by etcdctl; every write that
 # was acknowledged must be there in the end. Needs etcdctl, jq, openssl, curl. The last line is "N passed, N failed".
-# suite: tier=quick seconds=36 covers=etcd-lite
+# suite: tier=quick seconds=34 covers=etcd-lite
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

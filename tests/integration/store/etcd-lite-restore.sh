@@ -1,7 +1,7 @@
 #!/bin/bash
 # Disaster recovery: backups of etcd and of etcd-lite, each restored into a new cluster of etcd-lite (of one member and of three)
 # and of etcd. Needs etcd, etcdctl, jq, curl. The last line is "N passed, N failed".
-# suite: tier=quick seconds=24 covers=etcd-lite
+# suite: tier=quick seconds=23 covers=etcd-lite
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

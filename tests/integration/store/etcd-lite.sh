@@ -1,7 +1,7 @@
 #!/bin/bash
 # etcd-lite as a cluster of three members over TLS, driven through its JSON API by curl: what it answers, and what survives
 # when members are killed. Needs curl, jq, openssl. The last line is "N passed, N failed".
-# suite: tier=quick seconds=34 covers=etcd-lite
+# suite: tier=quick seconds=32 covers=etcd-lite
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

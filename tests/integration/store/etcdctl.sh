@@ -1,7 +1,7 @@
 #!/bin/bash
 # etcd's own client against etcd-lite: a cluster of three members over TLS with client certificates, driven through gRPC by
 # etcdctl. Needs etcdctl, jq, openssl, curl. The last line is "N passed, N failed".
-# suite: tier=quick seconds=47 covers=etcd-lite
+# suite: tier=quick seconds=35 covers=etcd-lite
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 set -u
 cd "$(dirname "$0")/../../.."
