@@ -13,7 +13,8 @@ fi
 . tests/platform/kind/lib.sh
 . tests/bench/cgroups.sh
 set -o pipefail
-RUNS=$(sized 3 1) MEDIAN=$(sized 2 1)
+RUNS=$(sized 3 1)
+MEDIAN=$(((RUNS + 1) / 2))
 prepare_engine >/dev/null || exit 1
 images=(skiff.invalid/node)
 [ -z "${PEER:-}" ] || images+=("$(docker load --quiet --input "$PEER" | awk 'END {print $NF}')")

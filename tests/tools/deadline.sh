@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs one suite under a deadline. Sourced by tests/run and run-suites, never run.
+# Runs one suite under a deadline. Sourced by run-suites, never run.
 
 # usual_seconds NAME LOGS: how long the suite says that it takes, according to the list that tests/run has written into that directory.
 usual_seconds() { cat "$2/suites" 2>/dev/null | awk -v name="$1" '$1 == name {found = $3} END {print found ? found : 60}'; }
