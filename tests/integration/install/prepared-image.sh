@@ -15,7 +15,16 @@ install /dev/stdin "$TOOLS"/stand-ins/kubectl <<<$'#!/bin/sh\njq --slurp "{items
 
 in_root() { chroot "$1" env DPKG_ADMINDIR=/run/dpkg PATH=/run/tools/stand-ins:/usr/sbin:/usr/bin "${@:2}"; }
 mount_at() { mkdir -p "${*: -1}" && mount "$@"; } # the arguments of mount
-remove_root() { [[ ! -d $1 ]] || { umount --recursive "$1" && rm -rf --one-file-system "$1"; }; }
+
+is_unused() {
+    local process
+    for process in /proc/[0-9]*; do
+        [[ ! $process/root -ef $1 ]] || { echo "Still running in $1: $(tr '\0' ' ' <"$process/cmdline")" && return 1; }
+    done
+}
+
+# The process that guards paused containers outlives the command that started it, and keeps the mounts busy until it exits.
+remove_root() { [[ ! -d $1 ]] || { eventually 20 is_unused "$1" && umount --recursive "$1" && rm -rf --one-file-system "$1"; }; }
 
 # What the container engine and the entrypoint do.
 boot() {
@@ -26,7 +35,7 @@ boot() {
 }
 
 new_node() {
-    remove_root "$node"
+    prerequisite "the previous node is removed" remove_root "$node"
     mkdir -p "$node"/{etc/kubernetes,tmp,var/lib,srv/data} && touch "$node/etc/kubernetes/skiff.yaml" && ln -s usr/{bin,sbin,lib,lib64} "$node" && boot "$node" || exit 1
     echo saved >"$node/srv/data/row"
     add_volume data /srv/data
