@@ -51,6 +51,8 @@ void error_set_errno(struct error **err, int errno_value, const char *fmt, ...)
     char reason[128];
     error_store(err, 0, "",
                 mem_printf("%s: %s", text, strerror_r(errno_value, reason, sizeof(reason))));
+    if (err)
+        (*err)->errno_value = errno_value;
 }
 
 void error_set_reason(struct error *e, const char *reason)

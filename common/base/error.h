@@ -14,6 +14,7 @@ struct error {
     char *message;      /* for people; never NULL */
     char *details;      /* JSON text of metav1.StatusDetails, or NULL */
     char *own_reason;   /* where reason points to when others have chosen it; else NULL */
+    int errno_value;    /* given to error_set_errno(); else 0 */
 };
 
 void error_set(struct error **err, int code, const char *reason, const char *fmt, ...)
