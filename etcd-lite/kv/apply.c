@@ -155,7 +155,15 @@ static bool compare_holds(const struct state *s, const struct compare *c)
 struct path {
     bool *took_success;
     size_t n, cap;
+    bool unanswered;
 };
+
+/* Earlier releases have logged operations that hold both a transaction and another request. They
+ * are applied as they were then, although the walks disagree and may run past the end. */
+static bool next_choice(const struct path *path, size_t *at)
+{
+    return *at < path->n && path->took_success[(*at)++];
+}
 
 static const struct msg_list *branch(const struct txn_request *t, bool success)
 {
@@ -182,7 +190,7 @@ static void choose_path(const struct state *s, const struct txn_request *t, stru
 static enum kv_status check_path(const struct state *s, const struct txn_request *t,
                                  const struct path *path, size_t *at, bool puts)
 {
-    const struct msg_list *ops = branch(t, path->took_success[(*at)++]);
+    const struct msg_list *ops = branch(t, next_choice(path, at));
     for (size_t i = 0; i < ops->n; i++) {
         const struct request_op *op = (const struct request_op *)ops->items + i;
         enum kv_status st = KV_OK;
@@ -205,7 +213,7 @@ static struct txn_response *run_path(struct state *s, const struct txn_request *
                                      const struct path *path, size_t *at, struct arena *a)
 {
     struct txn_response *resp = arena_alloc(a, sizeof(*resp));
-    resp->succeeded = path->took_success[(*at)++];
+    resp->succeeded = next_choice(path, at);
     const struct msg_list *ops = branch(t, resp->succeeded);
     for (size_t i = 0; i < ops->n; i++) {
         const struct request_op *op = (const struct request_op *)ops->items + i;
@@ -216,7 +224,7 @@ static struct txn_response *run_path(struct state *s, const struct txn_request *
             r->delete_range = delete_range(s, op->delete_range, a);
         } else if (op->txn) {
             r->txn = run_path(s, op->txn, path, at, a);
-        } else if (op->range) {
+        } else if (op->range && !path->unanswered) {
             r->range = arena_alloc(a, sizeof(*r->range));
             state_range(s, op->range, a, r->range, NULL);
         }
@@ -227,9 +235,9 @@ static struct txn_response *run_path(struct state *s, const struct txn_request *
 }
 
 static enum kv_status apply_txn(struct state *s, const struct txn_request *t, struct arena *a,
-                                struct txn_response **out)
+                                bool unanswered, struct txn_response **out)
 {
-    struct path path = {0};
+    struct path path = {.unanswered = unanswered};
     size_t at = 0;
     choose_path(s, t, &path);
     enum kv_status st = check_path(s, t, &path, &at, true);
@@ -285,8 +293,8 @@ void state_clear(struct state *s)
     pthread_rwlock_destroy(&s->lock);
 }
 
-void state_apply(struct state *s, const struct command *c, struct arena *a,
-                 struct apply_result *out)
+static void apply_command(struct state *s, const struct command *c, struct arena *a,
+                          bool unanswered, struct apply_result *out)
 {
     *out = (struct apply_result){0};
     mvcc_begin(s->kv);
@@ -309,7 +317,7 @@ void state_apply(struct state *s, const struct command *c, struct arena *a,
         *out = (struct apply_result){KV_OK, &delete_range_response_type, r, r->header};
     } else if (c->txn) {
         struct txn_response *r = NULL;
-        out->status = apply_txn(s, c->txn, a, &r);
+        out->status = apply_txn(s, c->txn, a, unanswered, &r);
         if (r)
             *out = (struct apply_result){KV_OK, &txn_response_type, r, r->header};
     } else if (c->compaction) {
@@ -353,4 +361,15 @@ void state_apply(struct state *s, const struct command *c, struct arena *a,
         *out = (struct apply_result){KV_OK, &alarm_response_type, r, r->header};
     }
     mvcc_end(s->kv);
+}
+
+void state_apply(struct state *s, const struct command *c, struct arena *a,
+                 struct apply_result *out)
+{
+    apply_command(s, c, a, false, out);
+}
+
+void state_apply_unanswered(struct state *s, const struct command *c, struct arena *a)
+{
+    apply_command(s, c, a, true, &(struct apply_result){0});
 }

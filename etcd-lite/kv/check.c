@@ -60,7 +60,9 @@ static enum kv_status check_ops(const struct msg_list *ops, int depth, size_t ma
     const struct request_op *op = ops->items;
     enum kv_status s = KV_OK;
     for (size_t i = 0; i < ops->n && !s; i++) {
-        if (op[i].range)
+        if (!!op[i].range + !!op[i].put + !!op[i].delete_range + !!op[i].txn > 1)
+            s = KV_INVALID_ARGUMENT; /* they are members of a oneof */
+        else if (op[i].range)
             s = check_range(op[i].range);
         else if (op[i].put)
             s = check_put(op[i].put);

@@ -2,7 +2,6 @@
  * slot in its lease's list, so that detaching it needs no search. There is no clock and no lock
  * here: callers pass the time, and server.c proposes the revocation of what has expired. */
 #include "etcd-lite/kv/lease.h"
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/base/heap.h"
@@ -115,7 +114,9 @@ void lessor_attach(struct lease *lease, struct kv_key *k)
 
 void lessor_detach(struct lease *lease, struct kv_key *k)
 {
-    assert(k->lease_slot < lease->n_keys && lease->keys[k->lease_slot] == k);
+    /* Earlier releases have logged transactions that put a key before its lease was granted. */
+    if (k->lease_slot >= lease->n_keys || lease->keys[k->lease_slot] != k)
+        return;
     struct kv_key *last = lease->keys[--lease->n_keys];
     lease->keys[k->lease_slot] = last;
     last->lease_slot = k->lease_slot;

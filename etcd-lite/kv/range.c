@@ -93,8 +93,7 @@ enum kv_status state_range(const struct state *s, const struct range_request *r,
         (r->sort_order != SORT_NONE && !(r->sort_target == SORT_BY_KEY && !sorting.descend)) ||
         (r->sort_order == SORT_NONE && r->sort_target != SORT_BY_KEY);
     /* As in etcd, a limit without an order is applied before sorting by another target. */
-    int64_t fetch =
-        r->sort_order != SORT_NONE || filtered || r->limit <= 0 ? INT64_MAX : r->limit + 1;
+    int64_t limit = r->sort_order != SORT_NONE || filtered || r->limit <= 0 ? INT64_MAX : r->limit;
 
     cleanup_arena struct arena scratch = {0};
     cleanup_free struct found *found = NULL;
@@ -107,7 +106,7 @@ enum kv_status state_range(const struct state *s, const struct range_request *r,
         out->count++;
         if (r->count_only)
             continue;
-        if ((int64_t)n >= fetch)
+        if ((int64_t)n > limit) /* one beyond it shows that there are more */
             continue;
         if (filtered && ((r->min_mod_revision && v->mod < r->min_mod_revision) ||
                          (r->max_mod_revision && v->mod > r->max_mod_revision) ||

@@ -56,6 +56,9 @@ struct apply_result {
 /* Needs the write lock. */
 void state_apply(struct state *s, const struct command *c, struct arena *a,
                  struct apply_result *out);
+/* The same change, when nobody waits for the answer. It skips a transaction's ranges, which may
+ * need more memory than the member has, and would need it again at every start. */
+void state_apply_unanswered(struct state *s, const struct command *c, struct arena *a);
 
 /* Needs the read lock, or the raft thread. pins: NULL, or gets all versions that the answer points
  * into, referenced, so that it may be used after the lock is given up; their values are still to be

@@ -329,8 +329,8 @@ static void notify_progress(struct watch_hub *h, struct watcher *w, int64_t revi
     bool forced = force_stream && w->o.stream == force_stream;
     if (force_stream ? !forced : !w->o.progress_notify || w->told_revision >= revision)
         return;
-    /* Creation with a start in the future promises nothing about now. */
-    if (w->next_revision > revision + 1 || !h->sink.has_room(h->sink.userdata, w))
+    /* A client that resumed from before its start would get events that it did not ask for. */
+    if (revision < w->o.start_revision || !h->sink.has_room(h->sink.userdata, w))
         return;
     w->told_revision = revision;
     h->sink.progress(h->sink.userdata, w, revision);

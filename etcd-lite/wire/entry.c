@@ -95,7 +95,23 @@ bool entry_next(struct entry_reader *r, uint64_t *seq, struct command *c, struct
     const uint8_t *body;
     size_t len;
     memset(c, 0, sizeof(*c));
-    return read_next_request(r, seq, &body, &len) && msg_decode(&command_type, body, len, c, a);
+    /* A command of a newer release has only fields that are not known here. */
+    struct entry_reader next = *r;
+    if (!read_next_request(&next, seq, &body, &len) || !msg_decode(&command_type, body, len, c, a) ||
+        memcmp(c, &(struct command){0}, sizeof(*c)) == 0)
+        return false;
+    *r = next;
+    return true;
+}
+
+bool entry_is_readable(struct entry_reader r)
+{
+    cleanup_arena struct arena a = {0};
+    uint64_t seq;
+    struct command c;
+    while (entry_next(&r, &seq, &c, &a))
+        arena_reset(&a);
+    return r.left == 0;
 }
 
 bool entry_next_seq(struct entry_reader *r, uint64_t *seq)

@@ -25,6 +25,8 @@ bool entry_open(struct entry_reader *r, const void *data, size_t len);
 /* The next command; false at the end (then left is 0) or if malformed. Bytes in the command point
  * into the entry. */
 bool entry_next(struct entry_reader *r, uint64_t *seq, struct command *c, struct arena *a);
+/* Whether all remaining commands can be decoded. */
+bool entry_is_readable(struct entry_reader r);
 /* Skips decoding. */
 bool entry_next_seq(struct entry_reader *r, uint64_t *seq);
 /* Whether entry_open fails because a later release wrote the entry. */

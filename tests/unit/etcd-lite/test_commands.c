@@ -247,18 +247,48 @@ START_TEST(a_change_must_leave_a_majority_of_started_voters)
 }
 END_TEST
 
+START_TEST(an_operation_of_two_kinds_is_refused_but_an_old_log_with_one_is_applied)
+{
+    struct request_op leased = {.put = &(struct put_request){.key = B("b"), .lease = 77}};
+    struct compare never = {.key = B("z"), .target = COMPARE_VERSION, .version = 5};
+    struct request_op ops[] = {
+        {.delete_range = &(struct delete_range_request){.key = B("a")},
+         .txn = &(struct txn_request){.compare.n = 0}},
+        {.txn = &(struct txn_request){.compare = {&never, 1}, .success = {&leased, 1}}}};
+    struct txn_request txn = {.success = {ops, ARRAY_LEN(ops)}};
+    ck_assert_int_eq(check_txn(&txn, TXN_DEFAULT_MAX_OPS), KV_INVALID_ARGUMENT);
+
+    const struct command log[] = {
+        {.txn = &txn},
+        {.lease_grant = &(struct lease_grant_request){.id = 77, .ttl = 9}},
+        {.delete_range = &(struct delete_range_request){.key = B("b")}}};
+    for (size_t i = 0; i < ARRAY_LEN(log); i++)
+        state_apply_unanswered(&state, &log[i], &arena);
+    ck_assert_int_eq(mvcc_revision(state.kv), 3); /* as its clients saw */
+    ck_assert_uint_eq(mvcc_key_count(state.kv), 0);
+}
+END_TEST
+
+START_TEST(the_largest_limit_returns_all_keys)
+{
+    put(&state, "a", "1", 0);
+    struct range_response response = {0};
+    struct range_request request = {.key = B("a"), .limit = INT64_MAX};
+    ck_assert_int_eq(state_range(&state, &request, &arena, &response, NULL), KV_OK);
+    ck_assert(response.kvs.n == 1 && !response.more);
+}
+END_TEST
+
 /* A command that cannot be decoded would stop every member that applies it. */
 START_TEST(a_transaction_too_deep_for_the_log_is_refused)
 {
     enum { MAX_LEVELS = 49 };
     struct put_request request = {.key = B("a")};
-    struct range_request range = {.key = B("a")};
     struct request_op ops[MAX_LEVELS + 1] = {{.put = &request}};
     struct txn_request txns[MAX_LEVELS + 1];
     for (size_t i = 0; i <= MAX_LEVELS; i++) {
-        /* The decoder does not refuse an operation that is of two kinds. */
         if (i > 0)
-            ops[i] = (struct request_op){.txn = &txns[i - 1], .range = _i ? &range : NULL};
+            ops[i] = (struct request_op){.txn = &txns[i - 1]};
         txns[i] = (struct txn_request){.success = {.items = &ops[i], .n = 1}};
         cleanup_buf struct buf wire = {0};
         msg_encode(&command_type, &(struct command){.txn = &txns[i]}, &wire);
@@ -280,7 +310,9 @@ int main(void)
     tcase_add_test(t, a_range_is_filtered_sorted_and_limited);
     tcase_add_test(t, a_removed_member_never_returns_and_the_last_one_stays);
     tcase_add_loop_test(t, a_change_must_leave_a_majority_of_started_voters, 0, ARRAY_LEN(quorums));
-    tcase_add_loop_test(t, a_transaction_too_deep_for_the_log_is_refused, 0, 2);
+    tcase_add_test(t, a_transaction_too_deep_for_the_log_is_refused);
+    tcase_add_test(t, an_operation_of_two_kinds_is_refused_but_an_old_log_with_one_is_applied);
+    tcase_add_test(t, the_largest_limit_returns_all_keys);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

@@ -203,6 +203,19 @@ START_TEST(compacted_away)
 }
 END_TEST
 
+START_TEST(no_progress_before_the_start)
+{
+    struct client c = {0};
+    add(&c, "k", "", mvcc_revision(s.kv) + 1);
+    watch_renew_progress(hub);
+    watch_send_progress(hub, s.kv, NULL);
+    ck_assert_int_eq(c.progress, 0);
+    do_put("other", "1");
+    watch_send_progress(hub, s.kv, NULL);
+    ck_assert_int_eq(c.progress, mvcc_revision(s.kv));
+}
+END_TEST
+
 START_TEST(progress)
 {
     struct client c = {0};
@@ -309,6 +322,7 @@ int main(void)
     tcase_add_test(t, a_slow_client_loses_nothing);
     tcase_add_test(t, compacted_away);
     tcase_add_test(t, progress);
+    tcase_add_test(t, no_progress_before_the_start);
     tcase_add_test(t, many_keys_are_watched);
     tcase_add_test(t, store_replaced);
     tcase_add_loop_test(t, random_pace, 0, 20);
