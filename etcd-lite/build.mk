@@ -13,6 +13,6 @@ $(LIBRAFT_STAMP):
 	$(if $(filter $(LIBRAFT_VERSION),$(LIBRAFT_REVIEWED)),,$(error $(LIBRAFT_REFUSAL)))
 	@mkdir -p $(@D) && rm -f $(@D)/libraft-*.reviewed && touch $@
 
-# See raft/aio.c and base/no_fsync_calls.c. --undefined links a wrapper even if its callers are in a later archive.
-STORE_WRAPPED := io_destroy io_submit posix_fallocate uv_fs_open uv_fs_fsync uv_fs_fdatasync fsync fdatasync byteCrc32
+# See base/no_fsync_calls.c. --undefined links a wrapper even if its callers are in a later archive.
+STORE_WRAPPED := fsync fdatasync
 LIBS_etcd-lite += $(foreach name,$(STORE_WRAPPED),-Wl,--wrap=$(name),--undefined=__wrap_$(name))

@@ -20,7 +20,7 @@ static const char allowed[] =
     "open,openat,openat2,stat,lstat,fstat,newfstatat,statx,statfs,fstatfs,access,faccessat,"
     "faccessat2,readlink,readlinkat,getdents64,getcwd,mkdir,mkdirat,rmdir,rename,renameat,"
     "renameat2,unlink,unlinkat,fchmod,umask,truncate,ftruncate,fallocate,fadvise64,"
-    "fsync,fdatasync,syncfs,sync_file_range,io_setup,io_submit,io_getevents,io_destroy,"
+    "fsync,fdatasync,syncfs,sync_file_range,"
     /* the network */
     "bind,listen,accept,accept4,connect,shutdown,getsockname,getpeername,getsockopt,setsockopt,"
     "sendto,sendmsg,sendmmsg,recvfrom,recvmsg,recvmmsg,"

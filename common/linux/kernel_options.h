@@ -18,12 +18,11 @@ typedef uint64_t kernel_option_set;
 
 enum kernel_use {
     KERNEL_FOR_CONTAINERS = 1 << 0,
-    KERNEL_FOR_STORE = 1 << 1,
-    KERNEL_FOR_SERVICES = 1 << 2,
-    KERNEL_FOR_IPV6_SERVICES = 1 << 3,
-    KERNEL_FOR_POD_NETWORK = 1 << 4,
-    KERNEL_FOR_VXLAN = 1 << 5,
-    KERNEL_FOR_WIREGUARD = 1 << 6,
+    KERNEL_FOR_SERVICES = 1 << 1,
+    KERNEL_FOR_IPV6_SERVICES = 1 << 2,
+    KERNEL_FOR_POD_NETWORK = 1 << 3,
+    KERNEL_FOR_VXLAN = 1 << 4,
+    KERNEL_FOR_WIREGUARD = 1 << 5,
 };
 
 enum kernel_need { KERNEL_REQUIRED, KERNEL_LIMITS, KERNEL_OPTIONAL };

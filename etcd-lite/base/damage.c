@@ -69,3 +69,9 @@ void damage_restart(const char *reason)
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     atomic_flag_clear(&restarting);
 }
+
+bool damage_is_cause(const struct error *e)
+{
+    int code = e ? e->errno_value : 0;
+    return code == 0 || code == ENOENT || code == EIO || code == EBADMSG || code == EUCLEAN;
+}

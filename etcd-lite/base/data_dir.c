@@ -10,15 +10,41 @@
 #include "common/linux/remove_tree.h"
 
 /* Some file systems cannot sync a directory, and a parent may be searchable only. */
+bool data_dir_sync(const char *dir, struct error **err)
+{
+    cleanup_close int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd >= 0 ? fsync(fd) == 0 || errno == EINVAL : errno == EACCES)
+        return true;
+    error_set_errno(err, errno, "cannot sync the directory %s", dir);
+    return false;
+}
+
 static bool sync_parent(const char *path, struct error **err)
 {
     cleanup_free char *copy = mem_strdup(path);
-    const char *parent = dirname(copy);
-    cleanup_close int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0 ? fsync(fd) == 0 || errno == EINVAL : errno == EACCES)
+    return data_dir_sync(dirname(copy), err);
+}
+
+bool data_dir_exists(const char *path, bool *exists, struct error **err)
+{
+    *exists = access(path, F_OK) == 0;
+    if (*exists || errno == ENOENT || errno == ENOTDIR)
         return true;
-    error_set_errno(err, errno, "cannot sync the directory %s", parent);
+    error_set_errno(err, errno, "cannot look for %s", path);
     return false;
+}
+
+bool data_dir_write_at(int fd, const void *data, size_t len, off_t offset)
+{
+    for (size_t done = 0; done < len;) {
+        ssize_t n = pwrite(fd, (const char *)data + done, len - done, offset + (off_t)done);
+        if (n == 0)
+            errno = ENOSPC;
+        if (n <= 0 && errno != EINTR)
+            return false;
+        done += n > 0 ? (size_t)n : 0;
+    }
+    return true;
 }
 
 bool data_dir_write(const char *path, const void *data, size_t len, struct error **err)
@@ -38,7 +64,9 @@ bool data_dir_mkdir(const char *path, struct error **err)
 
 bool data_dir_remove(const char *path, struct error **err)
 {
-    return access(path, F_OK) < 0 || (remove_tree(path, err) && sync_parent(path, err));
+    bool exists;
+    return data_dir_exists(path, &exists, err) &&
+           (!exists || (remove_tree(path, err) && sync_parent(path, err)));
 }
 
 bool data_dir_move(const char *from, const char *to, struct error **err)

@@ -1,21 +1,16 @@
 #include "etcd-lite/base/reserve.h"
 #include <fcntl.h>
 #include <limits.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
-#include "common/program/component.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
-#include "common/base/timefmt.h"
 
 #define RESERVE_BYTES ((off_t)17 << 20)
 #define PLENTY_BYTES  (6 * RESERVE_BYTES)
-#define RETRY_MS      200
 
 static char path[PATH_MAX], directory[PATH_MAX];
-static atomic_bool exhausted;
 
 static bool has_room(off_t bytes)
 {
@@ -23,7 +18,7 @@ static bool has_room(off_t bytes)
     return statvfs(directory, &disk) < 0 || (off_t)(disk.f_bavail * disk.f_frsize) >= bytes;
 }
 
-static bool release_reserve(void)
+bool reserve_release(void)
 {
     if (unlink(path) < 0)
         return false;
@@ -36,7 +31,7 @@ void reserve_init(const char *data_dir)
     snprintf(directory, sizeof(directory), "%s", data_dir);
     snprintf(path, sizeof(path), "%s/member/reserve", data_dir);
     if (!has_room(RESERVE_BYTES))
-        release_reserve();
+        reserve_release();
 }
 
 void reserve_refill(void)
@@ -46,27 +41,4 @@ void reserve_refill(void)
     cleanup_close int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (fd >= 0) /* where this is not supported, the file stays empty */
         fallocate(fd, 0, 0, RESERVE_BYTES);
-}
-
-bool reserve_wait(void)
-{
-    if (!*path || component_stopping())
-        return false;
-    if (release_reserve())
-        return true;
-    if (!atomic_exchange(&exhausted, true))
-        log_warn("The disk is full: the log is waiting for room", "directory", directory);
-    time_sleep_ms(RETRY_MS);
-    return true;
-}
-
-void reserve_done(void)
-{
-    if (atomic_exchange(&exhausted, false) && !component_stopping())
-        log_info("The disk has room for the log again");
-}
-
-bool reserve_is_exhausted(void)
-{
-    return atomic_load(&exhausted);
 }

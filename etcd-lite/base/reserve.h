@@ -8,8 +8,5 @@
 void reserve_init(const char *data_dir);
 /* Creates the file if it is missing and the disk has plenty of room. It waits for the disk. */
 void reserve_refill(void);
-/* For a thread whose allocation has failed for lack of space: releases the reserve, or waits a
- * moment. Returns false if the thread should give up. It calls reserve_done() in the end. */
-bool reserve_wait(void);
-void reserve_done(void);
-bool reserve_is_exhausted(void); /* a thread is waiting for room */
+/* Returns false if there was no reserve to give up. */
+bool reserve_release(void);

@@ -1,12 +1,15 @@
+/* Keeps the file member/data.json, which holds this data directory's random ID and those of the
+ * other members. An ID that a member has sent is only noted at first, and is written once that
+ * member has started. A write that fails is repeated at the next opportunity. */
 #include "etcd-lite/disk/data_ids.h"
 #include <gnutls/crypto.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <unistd.h>
 #include "common/base/buf.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "etcd-lite/base/damage.h"
 #include "etcd-lite/base/data_dir.h"
 
 struct known {
@@ -17,6 +20,7 @@ struct data_ids {
     uint64_t own;
     struct known *members;
     size_t n;
+    bool unsaved;
 };
 
 static struct known *find_known_member(const struct data_ids *d, uint64_t member)
@@ -78,11 +82,14 @@ struct data_ids *data_ids_open(const char *data_dir, bool *damaged, struct error
 {
     struct data_ids *d = mem_alloc(sizeof(*d));
     d->path = mem_printf("%s/member/data.json", data_dir);
-    bool ok;
-    if (access(d->path, F_OK) == 0) {
-        ok = load_data_ids(d, err);
-        *damaged = !ok && access(d->path, R_OK) == 0;
-    } else {
+    bool exists, ok = data_dir_exists(d->path, &exists, err);
+    if (ok && exists) {
+        struct error *e = NULL;
+        ok = load_data_ids(d, &e);
+        *damaged = !ok && damage_is_cause(e);
+        if (!ok)
+            error_move(err, e);
+    } else if (ok) {
         while (d->own == 0)
             if (gnutls_rnd(GNUTLS_RND_NONCE, &d->own, sizeof(d->own)) < 0)
                 abort();
@@ -130,11 +137,14 @@ void data_ids_heard(struct data_ids *d, uint64_t member, uint64_t id)
 void data_ids_keep(struct data_ids *d, uint64_t member)
 {
     struct known *k = find_known_member(d, member);
-    if (!k || !k->heard || k->kept)
+    bool is_new = k && k->heard && !k->kept;
+    if (!is_new && !d->unsaved)
         return;
-    k->kept = k->heard;
+    if (is_new)
+        k->kept = k->heard;
     cleanup_error struct error *e = NULL;
-    if (!save(d, &e))
+    d->unsaved = !save(d, &e);
+    if (d->unsaved && is_new)
         log_warn("Cannot record the IDs of the members' data directories", "err", error_message(e));
 }
 

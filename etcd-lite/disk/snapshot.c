@@ -199,6 +199,7 @@ bool snapshot_changes_write(struct snapshot_changes *c, const char *dir, struct 
     file->from = c->from;
     file->to = c->to;
     file->compacted = c->compacted;
+    kv_moves_clear(&c->values.moves); /* those of an attempt that has failed */
     cleanup_writer struct writer w = {.packs = snapshot_file_is_packed(file), .moves = &c->values.moves};
     if (!snapshot_blocks_open(&w.blocks, dir, file, false, err) || !write_versions(c, &w, err))
         return false;

@@ -147,6 +147,18 @@ bool snapshot_list_is_foreign(const void *data, size_t len)
     return h.version != LIST_VERSION && h.version != LIST_PACKED;
 }
 
+bool snapshot_list_is_by(void *member_id, const struct buf *list)
+{
+    struct snapshot_list l;
+    if (!snapshot_list_decode(&l, buf_str(list), list->len, NULL))
+        return false;
+    char author[16];
+    snprintf(author, sizeof(author), "-%08x.", (unsigned)*(const uint64_t *)member_id);
+    bool own = strstr(l.files[l.n - 1].name, author) != NULL;
+    snapshot_list_clear(&l);
+    return own;
+}
+
 bool snapshot_list_news(const struct snapshot_list *l, int64_t have, struct snapshot_list *news)
 {
     *news = (struct snapshot_list){NULL, 0};
@@ -252,9 +264,14 @@ static bool write_out(struct snapshot_out *o, size_t n, struct error **err)
         }
     }
     /* What the page cache holds back would come down on the log's next write all at once. */
-    if (!o->direct)
+    if (!o->direct &&
         sync_file_range(o->fd, (off_t)o->at, (off_t)n,
-                        SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
+                        SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) < 0 &&
+        errno != ENOSYS && errno != EINVAL && errno != ESPIPE) {
+        /* The kernel reports a failed writeback once, so the final fdatasync would succeed. */
+        error_set_errno(err, errno, "cannot write %s", o->name);
+        return false;
+    }
     o->at += n;
     if (o->pace) {
         int64_t took = now_ns() - began;
@@ -463,8 +480,8 @@ bool snapshot_file_read(const char *dir, const struct snapshot_file *f,
     pthread_cond_init(&r.changed, NULL);
     bool good = (uint64_t)st.st_size == f->bytes, started = good;
     uint64_t at = sizeof(FILE_MAGIC) - 1;
-    if (started)
-        started = thread_start(&thread, read_ahead, &r);
+    if (started && !(started = thread_start(&thread, read_ahead, &r)))
+        r.error = EAGAIN;
     pthread_mutex_lock(&r.lock);
     while (started && good) {
         while (r.filled == r.taken && !r.done)

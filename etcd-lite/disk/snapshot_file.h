@@ -47,6 +47,8 @@ bool snapshot_list_decode(struct snapshot_list *l, const void *data, size_t len,
                           struct error **err);
 /* Of another version of the format: decoding fails, though nothing is damaged. */
 bool snapshot_list_is_foreign(const void *data, size_t len);
+/* Whether the member with this uint64_t ID has written the newest file of an encoded list. */
+bool snapshot_list_is_by(void *member_id, const struct buf *list);
 /* The part of `l` that one who has all of `have` needs; false when all of it. */
 bool snapshot_list_news(const struct snapshot_list *l, int64_t have, struct snapshot_list *news);
 

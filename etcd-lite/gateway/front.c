@@ -11,15 +11,16 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/http/httpd.h"
+#include "common/base/accept.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
+#include "etcd-lite/base/descriptors.h"
 #include "etcd-lite/network/tls_pump.h"
 
 #define GREETING_MAX (16384 + 5) /* one TLS record */
 #define GREETING_MS  10000       /* for the first bytes, which clients send at once */
 #define MAX_ACCEPTS  64          /* at one go */
-#define RETRY_MS     100         /* after running out of descriptors */
 
 struct guest {
     struct guest *next, **link;
@@ -52,7 +53,9 @@ static void on_tls_failed(const char *why)
 static void hand_on(struct guest *g)
 {
     struct front *f = g->front;
-    if (g->verdict == FRONT_MORE || atomic_load(&f->closing)) {
+    bool lacks_descriptors = g->verdict == FRONT_GRPC && f->o.tls && /* a pump needs two more */
+                             !descriptors_allow_client(f->o.monitors_only);
+    if (g->verdict == FRONT_MORE || lacks_descriptors || atomic_load(&f->closing)) {
         close(g->fd);
     } else if (g->verdict == FRONT_HTTP) {
         f->o.http(f->o.userdata, g->fd, (struct sockaddr *)&g->from, g->from_len);
@@ -129,12 +132,12 @@ static void on_connection(uv_poll_t *h, int status, int events)
     for (int i = 0; i < MAX_ACCEPTS && status >= 0; i++) {
         struct sockaddr_storage from;
         socklen_t from_len = sizeof(from);
-        int fd = accept4(f->fd, (struct sockaddr *)&from, &from_len, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (fd < 0 && (errno == ECONNABORTED || errno == EINTR))
-            continue;
-        if (fd < 0 && errno != EAGAIN) { /* no descriptors, no memory: the backlog waits */
+        int fd = descriptors_allow_client(f->o.monitors_only)
+                     ? accept_client(f->fd, (struct sockaddr *)&from, &from_len)
+                     : ACCEPT_PAUSE;
+        if (fd == ACCEPT_PAUSE) { /* no descriptors, no memory: the backlog waits */
             uv_poll_stop(&f->listener);
-            uv_timer_start(&f->retry, on_retry, RETRY_MS, 0);
+            uv_timer_start(&f->retry, on_retry, ACCEPT_PAUSE_MS, 0);
         }
         if (fd < 0)
             return;

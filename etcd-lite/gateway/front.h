@@ -14,6 +14,7 @@ struct tls_end; /* tls_pump.h */
 struct front_options {
     const char *address;       /* "0.0.0.0:2379" */
     const struct tls_end *tls; /* NULL without TLS; outlives the front */
+    bool monitors_only;
     /* Each takes the socket (non-blocking). On the front's thread; must not block long. */
     void (*http)(void *userdata, int fd, const struct sockaddr *from, socklen_t from_len);
     void (*grpc)(void *userdata, int fd);

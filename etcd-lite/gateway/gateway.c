@@ -288,6 +288,7 @@ struct gateway *gateway_start(struct server *s, const struct gateway_options *o,
     }
     struct front_options f = {.address = o->address,
                               .tls = o->tls ? &g->tls : NULL,
+                              .monitors_only = o->monitors_only,
                               .http = add_http,
                               .grpc = gateway_add_rpc,
                               .userdata = g};

@@ -28,10 +28,12 @@ static void on_status(struct server *s, struct op *op, enum kv_status status)
                                    .raft_term = (int64_t)st.term,
                                    .raft_applied_index = (int64_t)st.applied,
                                    .is_learner = st.is_learner};
-    if (!st.leader) {
-        static const char no_leader[] = "etcdserver: no leader";
-        *(struct bytes *)msg_list_add(&resp.errors, sizeof(struct bytes), &c->arena) =
-            (struct bytes){no_leader, sizeof(no_leader) - 1};
+    const enum kv_status errors[] = {st.leader ? KV_OK : KV_NO_LEADER, server_trouble(s)};
+    for (size_t i = 0; i < ARRAY_LEN(errors); i++) {
+        const char *text = kv_status_info(errors[i])->message;
+        if (errors[i])
+            *(struct bytes *)msg_list_add(&resp.errors, sizeof(struct bytes), &c->arena) =
+                (struct bytes){text, strlen(text)};
     }
     struct msg_list alarms = {0};
     state_list_alarms(server_state(s), ALARM_NONE, &c->arena, &alarms);
@@ -115,16 +117,32 @@ void handle_alarm(struct call *c)
     }
 }
 
-/* The files of the snapshot become one, in the background; what malloc holds unused goes back to
- * the kernel. */
+static void on_defragmented(struct server *s, struct op *op, enum kv_status status)
+{
+    (void)s;
+    struct call *c = (struct call *)op;
+    if (status)
+        call_fail(c, status);
+    else
+        call_answer(c, &header_response_type, &(struct header_response){call_header(c)});
+}
+
+static void start_defragmentation(struct server *s, struct op *op, enum kv_status status)
+{
+    op->done = on_defragmented;
+    if (status)
+        on_defragmented(s, op, status);
+    else
+        server_defragment(s, op);
+}
+
+/* The files of the snapshot become one; what malloc holds unused goes back to the kernel. */
 void handle_defragment(struct call *c)
 {
     if (!call_parse(c, &empty_type))
         return;
     malloc_trim(0);
-    server_defragment(c->g->server);
-    struct header_response resp = {call_header(c)};
-    call_answer(c, &header_response_type, &resp);
+    call_submit(c, OP_CALL, start_defragmentation);
 }
 
 /* --- sums over the store --- */

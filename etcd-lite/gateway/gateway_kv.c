@@ -73,6 +73,12 @@ static void on_range_confirmed(struct server *s, struct op *op, enum kv_status s
     version_pins_clear(&pins);
 }
 
+/* `etcdctl endpoint health` reads this key, and nothing else shows it that a member cannot write. */
+static bool is_health_probe(const struct range_request *r)
+{
+    return !r->serializable && !r->range_end.n && !bytes_compare(r->key, (struct bytes){"health", 6});
+}
+
 void handle_range(struct call *c)
 {
     if (!call_parse(c, &range_request_type))
@@ -83,9 +89,11 @@ void handle_range(struct call *c)
     server_get_status(c->g->server, &st);
     if (st.is_learner && !r->serializable)
         status = KV_NOT_FOR_LEARNER;
+    if (!status && is_health_probe(r))
+        status = server_trouble(c->g->server);
     if (status)
         call_fail(c, status);
-    else if (r->serializable)
+    else if (r->serializable && server_allows_local_read(c->g->server))
         range_and_answer(c);
     else
         call_submit(c, OP_READ, on_range_confirmed);
@@ -181,12 +189,12 @@ void handle_txn(struct call *c)
         status = KV_REQUEST_TOO_LARGE;
     if (!status && txn_puts(t))
         status = call_check_quota(c, KEY_OVERHEAD + msg_wire_size(&txn_request_type, t));
+    bool local = ops_serializable(&t->success) && ops_serializable(&t->failure) &&
+                 server_allows_local_read(c->g->server);
     if (status)
         call_fail(c, status);
     else if (only_reads(t))
-        call_submit(
-            c, ops_serializable(&t->success) && ops_serializable(&t->failure) ? OP_CALL : OP_READ,
-            on_txn_confirmed);
+        call_submit(c, local ? OP_CALL : OP_READ, on_txn_confirmed);
     else
         propose(c, &(struct command){.txn = c->request});
 }

@@ -41,13 +41,20 @@ static void handle_health(struct server *s, struct httpd_request *req)
 {
     const char *serializable = httpd_query(req, "serializable");
     bool local = serializable && strcmp(serializable, "true") == 0;
+    enum kv_status trouble = local ? KV_OK : server_trouble(s);
+    struct server_status status;
+    server_get_status(s, &status);
     const char *reason = "";
     if (has_alarm(s, ALARM_CORRUPT) && !is_excluded(req, "CORRUPT"))
         reason = "ALARM CORRUPT";
     else if (has_alarm(s, ALARM_NOSPACE) && !is_excluded(req, "NOSPACE"))
         reason = "ALARM NOSPACE";
+    else if (trouble)
+        reason = trouble == KV_BEHIND      ? "RAFT BEHIND"
+                 : trouble == KV_DISK_FULL ? "DISK FULL"
+                                           : "DISK FAILURE";
     else if (local ? server_failed(s) : !server_ready(s))
-        reason = "RAFT NO LEADER";
+        reason = status.leader && !status.is_leader && !local ? "RAFT BEHIND" : "RAFT NO LEADER";
     cleanup_free char *text =
         mem_printf("{\"health\":\"%s\",\"reason\":\"%s\"}", *reason ? "false" : "true", reason);
     httpd_reply(req, *reason ? 503 : 200, "application/json", text, strlen(text));
@@ -58,6 +65,7 @@ static void handle_probe(struct server *s, struct httpd_request *req)
 {
     struct server_status status;
     server_get_status(s, &status);
+    enum kv_status trouble = server_trouble(s);
     const struct {
         const char *name, *failure;
     } checks[] = {
@@ -65,6 +73,7 @@ static void handle_probe(struct server *s, struct httpd_request *req)
         {"data_corruption", has_alarm(s, ALARM_CORRUPT) ? "alarm activated: CORRUPT" : NULL},
         {"linearizable_read", server_ready(s) ? NULL : "etcdserver: no leader"},
         {"non_learner", status.is_learner ? "not supported for learner" : NULL},
+        {"replication", trouble ? kv_status_info(trouble)->message : NULL},
     };
     size_t count = text_after(httpd_path(req), "/livez") ? 1 : ARRAY_LEN(checks);
     const char *only = strchr(httpd_path(req) + 1, '/');

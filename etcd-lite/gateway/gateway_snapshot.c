@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "etcd-lite/base/descriptors.h"
 #include "etcd-lite/disk/backup.h"
 #include "etcd-lite/gateway/gateway_internal.h"
 
@@ -171,9 +172,12 @@ static void write_file(void *data)
 {
     struct download *d = data;
     struct server *s = d->call->g->server;
-    d->fd = backup_write(d->backup, server_data_dir(s), &d->size, &d->failure);
+    bool allowed = descriptors_allow_client(false); /* the file stays open while the client reads */
+    d->fd = allowed ? backup_write(d->backup, server_data_dir(s), &d->size, &d->failure) : -1;
+    if (!allowed)
+        error_setf(&d->failure, "too many clients");
     /* A backup is needed most when the disk is full or failing. */
-    if (d->fd < 0 && fits_in_memory(s))
+    if (d->fd < 0 && allowed && fits_in_memory(s))
         d->fd = backup_write(d->backup, NULL, &d->size, NULL);
     if (d->fd >= 0 && gnutls_hash_init(&d->hash, GNUTLS_DIG_SHA256) < 0) {
         close(d->fd);
@@ -204,5 +208,5 @@ static void start_download(struct server *s, struct op *op, enum kv_status statu
 void handle_snapshot(struct call *c)
 {
     if (call_parse(c, &empty_type))
-        call_submit(c, OP_CALL, start_download);
+        call_submit(c, server_allows_local_read(c->g->server) ? OP_CALL : OP_READ, start_download);
 }

@@ -296,7 +296,8 @@ static void run_request(struct server *s, struct watch_stream *w, const struct w
     } else if (r->progress_request) {
         /* Only worth an answer when all before it has been sent. */
         for (size_t i = 0; i < w->n_watchers; i++)
-            if (!watch_is_synced(w->watchers[i]))
+            if (!watch_is_synced(w->watchers[i]) ||
+                revision < watch_get_options(w->watchers[i])->start_revision)
                 return;
         write_response(w, revision, &(struct watch_response){.watch_id = -1}, NULL, 0);
     }
@@ -484,6 +485,10 @@ static void release_stream(void *stream)
 
 void handle_watch(struct call *c)
 {
+    if (!server_is_checked(c->g->server) && !(c->rpc && rpc_data(c->rpc))) {
+        call_fail(c, KV_NO_LEADER);
+        return;
+    }
     if (!c->rpc) {
         if (!call_parse_many(c, &watch_request_type))
             return;

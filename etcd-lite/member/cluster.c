@@ -24,10 +24,10 @@
 #include "common/program/component.h"
 #include "etcd-lite/base/no_fsync.h"
 #include "etcd-lite/disk/commit_mark.h"
+#include "etcd-lite/base/damage.h"
 #include "etcd-lite/base/data_dir.h"
 #include "etcd-lite/kv/members.h"
 
-#define MAX_MEMBERS  9
 #define LOCK_WAIT_MS 10000 /* then the service manager tries again */
 /* These two delay a start, so they are short. What they miss on a slow network is found when the
  * members connect, by their cluster IDs and data IDs (member_data.c). */
@@ -68,11 +68,11 @@ static bool parse_members(struct cluster *c, const char *name, const char *initi
     bool ok = true;
     for (char **p = items; *p && ok; p++) {
         char *eq = strchr(*p, '=');
-        if (!eq || c->n_members == MAX_MEMBERS) {
-            error_setf(err,
-                       eq ? "--initial-cluster: too many members"
-                          : "--initial-cluster: \"%s\" is not name=URL",
-                       *p);
+        if (!eq || c->n_members == MEMBERS_MAX) {
+            if (eq)
+                error_setf(err, "--initial-cluster: too many members (at most %d)", MEMBERS_MAX);
+            else
+                error_setf(err, "--initial-cluster: \"%s\" is not name=URL", *p);
             ok = false;
             break;
         }
@@ -282,9 +282,13 @@ static bool join(struct cluster *c, const struct cluster_options *o, struct erro
 static bool read_identity(struct cluster *c, struct error **err)
 {
     cleanup_buf struct buf text = {0};
-    c->damaged = access(c->identity_file, R_OK) == 0;
-    if (!buf_read_file(&text, c->identity_file, err))
+    struct error *e = NULL;
+    bool read = buf_read_file(&text, c->identity_file, &e);
+    c->damaged = read || damage_is_cause(e);
+    if (!read) {
+        error_move(err, e);
         return false;
+    }
     cleanup_json cJSON *json = json_parse(text.data, text.len, err);
     if (!json) {
         error_wrap(err, "%s is damaged", c->identity_file);
@@ -300,6 +304,15 @@ static bool read_identity(struct cluster *c, struct error **err)
     if (c->damaged)
         error_setf(err, "%s is damaged", c->identity_file);
     return !c->damaged;
+}
+
+uint64_t cluster_member_of(const char *data_dir)
+{
+    cleanup_free char *path = mem_printf("%s/member/identity.json", data_dir);
+    struct cluster c = {.identity_file = path};
+    read_identity(&c, NULL);
+    free(c.token);
+    return c.self;
 }
 
 static bool check_identity(struct cluster *c, const struct cluster_options *o, struct error **err)
@@ -363,14 +376,18 @@ static bool check_new(struct cluster *c, const struct cluster_options *o, struct
     return ok;
 }
 
+/* A directory that cannot be read may hold anything. */
 static bool is_empty(const char *dir)
 {
     DIR *d = opendir(dir);
+    if (!d)
+        return errno == ENOENT || errno == ENOTDIR;
     bool empty = true;
-    for (struct dirent *e; d && (e = readdir(d));)
+    errno = 0;
+    for (struct dirent *e; (e = readdir(d));)
         empty &= e->d_name[0] == '.';
-    if (d)
-        closedir(d);
+    empty &= errno == 0;
+    closedir(d);
     return empty;
 }
 
@@ -414,7 +431,10 @@ bool cluster_create(struct cluster *c, const struct cluster_options *o, struct e
     if (!open_dir(c, o, err) ||
         !parse_members(c, o->name, o->initial_cluster, o->token, o->advertise_peer_url, err))
         return false;
-    if (access(c->identity_file, F_OK) == 0 || !is_empty(raft)) {
+    bool known;
+    if (!data_dir_exists(c->identity_file, &known, err))
+        return false;
+    if (known || !is_empty(raft)) {
         error_setf(err,
                    "the data directory %s already holds a member's data: choose another directory, or remove it",
                    o->data_dir);
@@ -465,14 +485,14 @@ static void recall_identity(struct cluster *c, const struct cluster_options *o)
     c->damaged = true;
 }
 
-static bool is_known_damaged(const struct cluster_options *o, struct error **err)
+static void report_known_damage(const struct cluster_options *o, const char *marker,
+                                struct error **err)
 {
-    cleanup_free char *path = mem_printf("%s/" REPAIR_FILE, o->data_dir);
     cleanup_buf struct buf reason = {0};
-    if (!o->damage && !buf_read_file(&reason, path, NULL))
-        return false;
-    error_setf(err, "%s", o->damage ? o->damage : buf_str(&reason));
-    return true;
+    error_setf(err, "%s",
+               o->damage                              ? o->damage
+               : buf_read_file(&reason, marker, NULL) ? buf_str(&reason)
+                                                      : "a repair was interrupted");
 }
 
 bool cluster_open(struct cluster *c, const struct cluster_options *o, struct error **err)
@@ -481,15 +501,21 @@ bool cluster_open(struct cluster *c, const struct cluster_options *o, struct err
     if (is_etcds(o, err) || !open_dir(c, o, err))
         return false;
     cleanup_free char *mark = mem_printf("%s/member/" UNFINISHED, o->data_dir);
-    if (access(mark, F_OK) == 0) {
+    cleanup_free char *marker = mem_printf("%s/" REPAIR_FILE, o->data_dir);
+    bool restoring, repairing, known;
+    if (!data_dir_exists(mark, &restoring, err) || !data_dir_exists(marker, &repairing, err) ||
+        !data_dir_exists(c->identity_file, &known, err))
+        return false;
+    if (restoring) {
         error_setf(err,
                    "%s was being restored from a backup, and that was not finished: remove it, and "
                    "restore again",
                    o->data_dir);
         return false;
     }
-    bool known = access(c->identity_file, F_OK) == 0;
-    if (is_known_damaged(o, err) || (known && !read_identity(c, err) && c->damaged)) {
+    if (o->damage || repairing)
+        report_known_damage(o, marker, err);
+    if (o->damage || repairing || (known && !read_identity(c, err) && c->damaged)) {
         recall_identity(c, o);
         return false;
     }

@@ -52,7 +52,8 @@ void cluster_adopt(struct cluster *c, const struct member_list_response *answer,
                    const struct member *self);
 /* Adds the other members' URLs in --initial-cluster. */
 void cluster_add_flag_urls(const struct cluster_options *o, struct url_list *urls);
-bool cluster_has_data(const char *data_dir); /* a log or snapshot files */
+bool cluster_has_data(const char *data_dir);      /* a log or snapshot files */
+uint64_t cluster_member_of(const char *data_dir); /* 0 if its identity cannot be read */
 
 /* Comma-separated -> NULL-terminated array. */
 char **cluster_split(const char *list);

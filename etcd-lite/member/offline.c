@@ -52,12 +52,10 @@ static bool check_has_log(const char *data_dir, struct error **err)
     return false;
 }
 
-static bool read_state(const char *data_dir, const char *path, struct state *state,
-                       struct error **err)
+static bool read_state(const char *data_dir, struct state *state, struct error **err)
 {
-    cleanup_free char *scratch = mem_printf("%s.log-%d", path, getpid());
     uint64_t before = log_fingerprint(data_dir);
-    if (!restore_read_dir(data_dir, scratch, commit_mark_read(data_dir), state, err))
+    if (!restore_read_dir(data_dir, commit_mark_read(data_dir), state, err))
         return false;
     if (log_fingerprint(data_dir) == before)
         return true;
@@ -108,7 +106,7 @@ bool offline_export(const char *data_dir, const char *path, struct error **err)
     umask(077);
     struct state state;
     state_init(&state, stopped_clock);
-    bool ok = check_has_log(data_dir, err) && read_state(data_dir, path, &state, err) &&
+    bool ok = check_has_log(data_dir, err) && read_state(data_dir, &state, err) &&
               write_state(&state, path, err);
     state_clear(&state);
     return ok;

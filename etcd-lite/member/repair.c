@@ -105,7 +105,10 @@ static bool begin_repair(const struct repair *r, const char *reason, struct erro
     cleanup_free char *marker = in_data_dir(r, REPAIR_FILE), *aside = in_data_dir(r, ASIDE),
                       *member = in_data_dir(r, ASIDE "/member"),
                       *lock = in_data_dir(r, ASIDE "/member/lock");
-    if (access(marker, F_OK) == 0)
+    bool begun;
+    if (!data_dir_exists(marker, &begun, err))
+        return false;
+    if (begun)
         return true;
     if (cluster_has_data(r->options->data_dir) &&
         !(data_dir_remove(aside, err) && data_dir_mkdir(aside, err) &&
@@ -121,7 +124,10 @@ static bool move_data_aside(const struct repair *r, struct error **err)
                                         COMMIT_MARK_FILE, "member/snap", "member/raft"};
     cleanup_free char *aside = in_data_dir(r, ASIDE "/member"),
                       *kept_log = in_data_dir(r, ASIDE "/member/raft");
-    bool keep = access(aside, F_OK) == 0 && access(kept_log, F_OK) < 0;
+    bool has_aside, has_log;
+    if (!data_dir_exists(aside, &has_aside, err) || !data_dir_exists(kept_log, &has_log, err))
+        return false;
+    bool keep = has_aside && !has_log;
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         cleanup_free char *from = in_data_dir(r, names[i]),
                           *to = mem_printf("%s/" ASIDE "/%s", r->options->data_dir, names[i]);

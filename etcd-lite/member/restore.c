@@ -315,10 +315,9 @@ bool restore_member(const struct restore_options *r, const struct cluster_option
     struct state s;
     struct snapshot_list list = {NULL, 0};
     cleanup_buf struct buf encoded = {0};
-    cleanup_free char *dir = mem_printf("%s/member/snap", o->data_dir),
-                      *scratch = mem_printf("%s/member/old-log", o->data_dir);
+    cleanup_free char *dir = mem_printf("%s/member/snap", o->data_dir);
     state_init(&s, no_time);
-    bool ok = (is_dir ? restore_read_dir(r->backup, scratch, -1, &s, err)
+    bool ok = (is_dir ? restore_read_dir(r->backup, -1, &s, err)
                       : restore_read(backup.data, len, &s, err)) &&
               bump(s.kv, r->bump_revision, err) && write_files(&s, dir, &list, err);
     if (ok) {

@@ -2,67 +2,19 @@
  * behind it. The disk does not say what was committed, so every entry is applied, also one that no
  * client was told of. The old cluster's members and alarms are dropped. */
 #include "etcd-lite/member/restore_dir.h"
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/sendfile.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #include "common/base/mem.h"
 #include "etcd-lite/wire/entry.h"
 #include "etcd-lite/kv/members.h"
 #include "etcd-lite/disk/snapshot.h"
+#include "etcd-lite/member/cluster.h"
 #include "etcd-lite/raft/consensus.h"
 
-/* --- the log's files: libraft tidies up where it loads from --- */
-static bool copy_file(int from_dir, int to_dir, const char *name, struct error **err)
-{
-    cleanup_close int from = openat(from_dir, name, O_RDONLY | O_CLOEXEC);
-    cleanup_close int to = openat(to_dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    struct stat st;
-    bool ok = from >= 0 && to >= 0 && fstat(from, &st) == 0;
-    for (off_t left = ok ? st.st_size : 0; ok && left > 0;) {
-        ssize_t n = sendfile(to, from, NULL, (size_t)left);
-        ok = n > 0;
-        left -= n;
-    }
-    if (!ok)
-        error_set_errno(err, errno, "cannot copy %s of the log", name);
-    return ok;
-}
-
-static bool copy_dir(const char *from, const char *to, struct error **err)
-{
-    DIR *d = opendir(from);
-    if (!d || mkdir(to, 0700) < 0) {
-        error_set_errno(err, errno, "cannot copy the log from %s to %s", from, to);
-        if (d)
-            closedir(d);
-        return false;
-    }
-    cleanup_close int out = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool ok = true;
-    for (struct dirent *e; ok && (e = readdir(d));)
-        ok = *e->d_name == '.' || copy_file(dirfd(d), out, e->d_name, err);
-    closedir(d);
-    return ok;
-}
-
-static void remove_dir(const char *path)
-{
-    DIR *d = opendir(path);
-    for (struct dirent *e; d && (e = readdir(d));)
-        if (*e->d_name != '.')
-            unlinkat(dirfd(d), e->d_name, 0);
-    if (d)
-        closedir(d);
-    rmdir(path);
-}
-
-/* --- what is in them --- */
 struct replay {
     struct state *state;
     const char *snapshots;
@@ -77,10 +29,8 @@ static bool apply_entry(void *data, const void *entry, size_t len)
     struct command c;
     if (!entry_open(&r, entry, len))
         return false;
-    while (entry_next(&r, &seq, &c, &a)) {
-        struct apply_result res;
-        state_apply(s, &c, &a, &res);
-    }
+    while (entry_next(&r, &seq, &c, &a))
+        state_apply_unanswered(s, &c, &a);
     return r.left == 0;
 }
 
@@ -109,14 +59,15 @@ int restore_lock_dir(const char *data_dir, struct error **err)
     return -1;
 }
 
-bool restore_read_dir(const char *data_dir, const char *scratch, int64_t committed, struct state *s,
-                      struct error **err)
+bool restore_read_dir(const char *data_dir, int64_t committed, struct state *s, struct error **err)
 {
     cleanup_free char *raft = mem_printf("%s/member/raft", data_dir),
                       *snapshots = mem_printf("%s/member/snap", data_dir);
     struct consensus_reader reader = {&(struct replay){s, snapshots}, load_snapshot, apply_entry};
-    bool ok = copy_dir(raft, scratch, err) && consensus_read_log(scratch, committed, &reader, err);
-    remove_dir(scratch);
+    uint64_t member = cluster_member_of(data_dir);
+    struct consensus_files files = {
+        .committed = committed, .is_own_snapshot = snapshot_list_is_by, .data = &member};
+    bool ok = consensus_read_log(raft, &files, &reader, err);
     /* Who belonged to the cluster, and what was wrong with them, is the past. */
     state_clear_members(s);
     s->members_known = false;

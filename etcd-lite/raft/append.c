@@ -8,9 +8,10 @@
 #include "etcd-lite/raft/consensus_internal.h"
 
 #define LEADER_STALL_MS 2000 /* until a leader hands over; at least two election timeouts */
+#define FAILED_STALL_MS 300  /* the same, if a write is known to have failed */
 #define STALL_MS        5000 /* how long a write may take without a warning */
-/* libraft refuses to append at once more than a segment holds (8 MB), yet a leader sends all that a
- * member lacks in one message. */
+/* One append must fit into a segment (8 MB), yet a leader sends all that a member lacks in one
+ * message. */
 #define APPEND_MAX_BYTES (4u << 20)
 #define ENTRY_HEADER     16
 
@@ -20,6 +21,7 @@ struct split_append {
     struct consensus *consensus;
     struct raft_io_append *request;
     unsigned left;
+    size_t bytes;
     int status;
     int64_t began_us;
     struct raft_io_append pieces[];
@@ -49,14 +51,22 @@ static void hold_failed_append(struct consensus *c, struct split_append *append)
 
 /* libraft 0.15 truncates a leader's log at each cancelled append, and crashes if the log already
  * ends before that. So the newest is cancelled first. */
-static void on_backend_closed(struct raft_io *io)
+void append_finish_closing(struct consensus *c)
 {
-    struct consensus *c = consensus_of(io);
+    if (!c->backend_closed || c->puts > 0) /* libraft frees what the end of a snapshot uses */
+        return;
+    c->backend_closed = false;
     for (struct split_append *append; (append = c->failed_appends);) {
         c->failed_appends = append->next;
         finish_append(append, RAFT_CANCELED);
     }
-    c->io_closed(io);
+    c->io_closed(&c->io);
+}
+
+static void on_backend_closed(struct raft_io *io)
+{
+    consensus_of(io)->backend_closed = true;
+    append_finish_closing(consensus_of(io));
 }
 
 static void close_backend(struct raft_io *io, raft_io_close_cb cb)
@@ -66,12 +76,13 @@ static void close_backend(struct raft_io *io, raft_io_close_cb cb)
     c->backend.close(io, on_backend_closed);
 }
 
-/* libraft 0.22 waits for a full disk instead of failing. */
 void append_check_stall(struct consensus *c)
 {
     raft_time waited_ms = c->appends ? c->io.time(&c->io) - c->appended_ms : 0;
-    if (waited_ms >= LEADER_STALL_MS && waited_ms / 2 >= c->election.timeout_ms &&
-        c->raft.state == RAFT_LEADER && !c->o.has_failed(c->o.data))
+    bool too_long = admission_disk_failure(c)
+                        ? waited_ms >= FAILED_STALL_MS
+                        : waited_ms >= LEADER_STALL_MS && waited_ms / 2 >= c->election.timeout_ms;
+    if (too_long && c->raft.state == RAFT_LEADER && !c->o.has_failed(c->o.data))
         leader_leave_stalled_disk(c);
     if (c->disk_stalls || waited_ms < STALL_MS)
         return;
@@ -89,6 +100,7 @@ static void on_piece_written(struct raft_io_append *piece, int status)
     if (--append->left > 0)
         return;
     c->appends--;
+    c->backlog_bytes -= append->bytes;
     c->appended_ms = c->io.time(&c->io);
     if (c->disk_stalls)
         log_info("Appending to the log on disk works again");
@@ -129,6 +141,9 @@ static int split_append(struct raft_io *io, struct raft_io_append *request,
     append->began_us = time_monotonic_us();
     append->status = c->o.has_failed(c->o.data) ? RAFT_IOERR : 0;
     request->cb = cb;
+    for (unsigned i = 0; i < n; i++)
+        append->bytes += entries[i].buf.len;
+    c->backlog_bytes += append->bytes;
     if (c->appends++ == 0)
         c->appended_ms = io->time(io);
     for (unsigned i = 0, from = 0; i < count && append->status == 0; from = ends[i++]) {

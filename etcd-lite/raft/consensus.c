@@ -37,7 +37,7 @@ struct consensus_status consensus_status(const struct consensus *c)
         .last_index = raft_last_index(r),
         .stored = r->last_stored,
         .committed = r->commit_index,
-        .applied = raft_last_applied(r),
+        .applied = c->unapplied ? c->unapplied - 1 : raft_last_applied(r),
         .committed_change = libraft_committed_change(r),
         .uncommitted_change = r->configuration_uncommitted_index,
         .election_ms = c->election.timeout_ms,
@@ -46,6 +46,7 @@ struct consensus_status consensus_status(const struct consensus *c)
                     (r->state == RAFT_LEADER && r->leader_state.promotee_id),
         .storing_snapshot = c->taking_snapshot || c->puts > 0,
         .disk_stalls = c->disk_stalls,
+        .disk_failure = admission_disk_failure(c),
     };
 }
 

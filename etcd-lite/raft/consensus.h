@@ -81,6 +81,7 @@ struct consensus_status {
     unsigned n_servers;
     bool changing; /* the configuration or the leader */
     bool storing_snapshot, disk_stalls;
+    int disk_failure; /* the errno of a write that is being repeated, or 0 */
 };
 struct consensus_status consensus_status(const struct consensus *c);
 struct consensus_server consensus_server(const struct consensus *c, unsigned position);
@@ -101,19 +102,30 @@ bool consensus_transfer(struct consensus *c, uint64_t to, void (*done)(void *dat
 
 /* --- snapshots --- */
 void consensus_request_snapshot(struct consensus *c); /* it begins after the next entry */
-/* The bytes must stay valid until snapshot_end. NULL means that saving has failed. */
+/* The bytes must stay valid until snapshot_end. NULL is allowed only after consensus_close(). */
 void consensus_snapshot_saved(struct consensus *c, const void *snapshot, size_t len);
 /* Installs a copy of these bytes in place of those offered. Not while storing_snapshot is set. */
 void consensus_accept_offer(struct consensus *c, const void *snapshot, size_t len);
 void consensus_decline_offer(struct consensus *c);
 
 /* --- the system's time, disk and network --- */
-/* Repairs what a power cut has left and finds damage; call it first. `alone` says that the member
- * never had peers; `committed` is the commit mark or -1, and *mark_lost that it no longer holds. */
-enum consensus_result consensus_check_files(struct consensus *c, const char *dir, bool alone,
-                                            int64_t committed, bool *mark_lost, struct error **err);
-bool consensus_use_system(struct consensus *c, struct uv_loop_s *loop, const char *dir,
-                          struct transport *transport, struct error **err);
+struct consensus_files {
+    bool alone;        /* the member has never had peers */
+    int64_t committed; /* see commit_mark.h; -1 if it is not known */
+    /* Optional: whether this member has taken the snapshot, and not received it. */
+    bool (*is_own_snapshot)(void *data, const struct buf *snapshot);
+    void *data;
+    /* Results. A disk that lies about flushes tears the last write although it was acknowledged. A
+     * member that is alone has no other copy, so it reports that and continues. */
+    bool mark_lost;
+};
+/* Reads the log's directory, and tells an interrupted write from damage. Call it first. */
+enum consensus_result consensus_check_files(struct consensus *c, const char *dir,
+                                            struct consensus_files *files, struct error **err);
+bool consensus_use_system(struct consensus *c, struct uv_loop_s *loop, struct transport *transport,
+                          struct error **err);
+/* While `code` is not 0, the log is not written, as if that failed with this errno. */
+void consensus_hold_log(struct consensus *c, int code);
 /* Takes over an incoming connection of the kind CONNECTION_RAFT. */
 void consensus_accept(struct consensus *c, uint64_t from, const char *address,
                       struct uv_stream_s *stream);
@@ -145,13 +157,13 @@ struct consensus_reader {
     bool (*snapshot)(void *data, const void *snapshot, size_t len, struct error **err);
     bool (*entry)(void *data, const void *entry, size_t len);
 };
-/* Reads the snapshot and all later entries, committed or not. This changes the files and deletes
- * the votes, so pass a copy of the directory. It fails if the log ends before `committed`. */
-bool consensus_read_log(const char *dir, int64_t committed, const struct consensus_reader *reader,
-                        struct error **err);
+/* Reads the snapshot and all later entries, committed or not. It fails if the log ends before
+ * files->committed. */
+bool consensus_read_log(const char *dir, struct consensus_files *files,
+                        const struct consensus_reader *reader, struct error **err);
 /* Writes the log of a new cluster that begins with a snapshot, into an empty directory. */
 bool consensus_create_log(const char *dir, const struct consensus_server *voters, size_t n,
                           const struct buf *snapshot, struct error **err);
-/* Visits each stored snapshot; false if the directory cannot be read. Any thread. */
+/* Visits each stored snapshot; false if one cannot be read. Any thread. */
 bool consensus_each_snapshot(const char *dir, void (*visit)(void *data, const struct buf *snapshot),
                              void *data);

@@ -39,7 +39,8 @@ struct consensus {
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
     bool open, closing;
-    bool votes_lost; /* no metadata file was usable */
+    bool votes_lost;      /* no metadata file was usable */
+    raft_index unapplied; /* the entry that could not be applied, or 0 */
 
     /* Set by the backend. */
     int64_t (*now_ms)(struct raft_io *io);
@@ -47,14 +48,17 @@ struct consensus {
 
     /* system.c */
     char *dir;
-    struct raft_uv_transport transport;
+    struct system *system;
+    struct log_disk *disk; /* NULL with another backend, and once it closes */
     struct raft_receivers receivers;
 
     /* append.c */
     struct split_append *failed_appends;
     uint64_t last_append;
     raft_io_close_cb io_closed;
-    unsigned appends; /* that the disk has not completed */
+    bool backend_closed;
+    unsigned appends;     /* that the disk has not completed */
+    size_t backlog_bytes; /* in those */
     raft_time appended_ms;
     bool disk_stalls;
 
@@ -84,13 +88,19 @@ static inline struct consensus *consensus_of(struct raft_io *io)
 int configuration_of_voters(const struct consensus_server *voters, size_t n,
                             struct raft_configuration *out);
 
-/* system.c. Without a transport, libraft can use only the disk. */
-int system_io_init(struct raft_io *io, struct raft_uv_transport *adapter, uv_loop_t *loop,
-                   const char *dir, struct transport *transport);
+/* system.c */
+void system_free(struct system *s);
 
 /* append.c */
 void append_wrap_io(struct consensus *c);
 void append_check_stall(struct consensus *c);
+void append_finish_closing(struct consensus *c); /* unless something is still under way */
+
+/* admission.c */
+int admission_disk_failure(const struct consensus *c);
+/* A message that it refuses owns no memory. */
+bool admission_allows(const struct consensus *c, const struct raft_message *m, bool incoming);
+void admission_limit_entries(struct consensus *c, struct raft_append_entries *a);
 
 /* election.c */
 void election_wrap_io(struct consensus *c);

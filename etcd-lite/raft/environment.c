@@ -6,11 +6,6 @@
 #include "etcd-lite/raft/consensus_internal.h"
 #include "etcd-lite/raft/records.h"
 
-#ifdef RAFT_VERSION_NUMBER
-/* libraft 0.22 expects its backend to call this, but declares it in no public header. */
-void LegacyFireCompletedRequests(struct raft *r);
-#endif
-
 /* At most one of the requests is set; a truncation has none. */
 struct pending {
     struct pending *next;
@@ -262,9 +257,7 @@ void consensus_poll(struct consensus *c)
     if (!c->open)
         return;
     struct backend *b = c->io.impl;
-#ifdef RAFT_VERSION_NUMBER
-    LegacyFireCompletedRequests(&c->raft);
-#endif
+    libraft_complete_requests(&c->raft);
     while (b->closed && b->writes)
         complete_first(b, &b->writes, RAFT_CANCELED);
     while (b->others)

@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "etcd-lite/raft/consensus_internal.h"
+#include "etcd-lite/raft/segment.h"
 
 /* For a new voter to catch up. It doubles after each failure, but other changes wait meanwhile. */
 #define CATCH_UP_MS     2000
@@ -80,6 +81,11 @@ static void on_proposed(struct raft_apply *request, int status, void *result)
 
 enum consensus_result consensus_propose(struct consensus *c, const void *entry, size_t len)
 {
+    struct raft_entry alone = {.buf.len = len};
+    if (FORMAT_BYTES + segment_batch_bytes(&alone, 1) > SEGMENT_BYTES)
+        return CONSENSUS_TOO_LARGE;
+    if (len % 8 != 0)
+        return CONSENSUS_FAILED;
     struct raft_buffer copy = {raft_malloc(len), len};
     if (!copy.base)
         return CONSENSUS_NO_SPACE;

@@ -69,6 +69,13 @@ void libraft_set_election_timeout(struct raft *r, unsigned ms)
     raft_set_election_timeout(r, ms);
 }
 
+void LegacyFireCompletedRequests(struct raft *r); /* libraft's, but in no public header */
+
+void libraft_complete_requests(struct raft *r)
+{
+    LegacyFireCompletedRequests(r);
+}
+
 void libraft_close(struct raft *r, raft_close_cb closed)
 {
     raft_close(r, closed);
@@ -140,6 +147,11 @@ void libraft_set_election_timeout(struct raft *r, unsigned ms)
         r->follower_state.randomized_election_timeout = drawn;
     else if (r->state == RAFT_CANDIDATE)
         r->candidate_state.randomized_election_timeout = drawn;
+}
+
+void libraft_complete_requests(struct raft *r)
+{
+    (void)r; /* it does not defer them */
 }
 
 void libraft_close(struct raft *r, raft_close_cb closed)

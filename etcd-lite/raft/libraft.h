@@ -47,6 +47,8 @@ void libraft_set_transport_version(struct raft_uv_transport *t);
 void libraft_set_limits(struct raft *r);
 /* While it runs, and at once. */
 void libraft_set_election_timeout(struct raft *r, unsigned ms);
+/* Runs the callbacks of finished requests. Call it before and after each turn of the event loop. */
+void libraft_complete_requests(struct raft *r);
 /* From then on it is RAFT_UNAVAILABLE. */
 void libraft_close(struct raft *r, raft_close_cb closed);
 

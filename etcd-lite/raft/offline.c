@@ -1,51 +1,7 @@
-/* Reads and creates a log directory without running a member, mainly for `etcd-lite restore`.
- * libraft's own code handles the files, on a private event loop and without a network. The instance
- * is initialized because its I/O needs that, but never started. */
-#include <dirent.h>
-#include <fnmatch.h>
-#include "common/base/mem.h"
+/* Reads and creates a log directory without running a member, mainly for `etcd-lite restore`. */
 #include "etcd-lite/raft/consensus_internal.h"
-#include "etcd-lite/raft/log_files.h"
+#include "etcd-lite/raft/log_load.h"
 #include "etcd-lite/raft/raft_metadata.h"
-
-struct directory {
-    uv_loop_t loop;
-    struct raft_uv_transport transport;
-    struct raft raft;
-    struct raft_io io;
-    struct raft_fsm fsm;
-    struct raft_io_snapshot_put put;
-    bool open, stored;
-    int put_status;
-};
-
-/* Call close_directory() after a failure too. */
-static int open_directory(struct directory *d, const char *path)
-{
-    *d = (struct directory){.fsm.version = 1};
-    uv_loop_init(&d->loop);
-    int rc = system_io_init(&d->io, &d->transport, &d->loop, path, NULL);
-    if (rc != 0)
-        return rc;
-    rc = raft_init(&d->raft, &d->io, &d->fsm, 1, ""); /* no file holds the ID or address */
-    if (rc != 0)
-        raft_uv_close(&d->io);
-    d->open = rc == 0;
-    return rc;
-}
-
-static void on_closed(struct raft *r)
-{
-    raft_uv_close(r->io);
-}
-
-static void close_directory(struct directory *d)
-{
-    if (d->open)
-        raft_close(&d->raft, on_closed);
-    uv_run(&d->loop, UV_RUN_DEFAULT);
-    uv_loop_close(&d->loop);
-}
 
 static bool replay(const struct libraft_stored *log, const struct consensus_reader *reader,
                    struct error **err)
@@ -66,41 +22,13 @@ static bool replay(const struct libraft_stored *log, const struct consensus_read
     return true;
 }
 
-bool consensus_read_log(const char *dir, int64_t committed, const struct consensus_reader *reader,
-                        struct error **err)
+bool consensus_read_log(const char *dir, struct consensus_files *files,
+                        const struct consensus_reader *reader, struct error **err)
 {
-    struct log_expectation expected = {.committed = committed};
-    if (!log_files_check(dir, &expected, NULL, err) || !raft_metadata_remove(dir, err))
-        return false;
-    struct directory d;
-    struct libraft_stored log = {0};
-    int rc = open_directory(&d, dir);
-    if (rc == 0)
-        rc =
-            d.io.load(&d.io, &log.term, &log.vote, &log.snapshot, &log.first, &log.entries, &log.n);
-    close_directory(&d);
-    if (rc != 0)
-        error_setf(err, "cannot read the log: %s", libraft_io_error(&d.io, rc));
-    bool ok = rc == 0 && replay(&log, reader, err);
-    libraft_stored_clear(&log);
+    struct loaded_log log;
+    bool ok = log_load(dir, files, &log, err) == CONSENSUS_OK && replay(&log.stored, reader, err);
+    loaded_log_clear(&log);
     return ok;
-}
-
-/* Closing here is unsafe: libraft would then use the request that it has just freed. */
-static void on_stored(struct raft_io_snapshot_put *request, int status)
-{
-    struct directory *d = request->data;
-    d->put_status = status;
-    d->stored = true;
-}
-
-static int store_snapshot(struct directory *d, const struct raft_snapshot *snapshot)
-{
-    d->put.data = d;
-    int rc = d->io.snapshot_put(&d->io, 0, &d->put, snapshot, on_stored);
-    while (rc == 0 && !d->stored)
-        uv_run(&d->loop, UV_RUN_ONCE);
-    return rc ? rc : d->put_status;
 }
 
 /* The snapshot is at index 2. A member that was not restored has entry 1 too, so with a snapshot at
@@ -108,35 +36,35 @@ static int store_snapshot(struct directory *d, const struct raft_snapshot *snaps
 bool consensus_create_log(const char *dir, const struct consensus_server *voters, size_t n,
                           const struct buf *snapshot, struct error **err)
 {
-    struct directory d;
     struct raft_buffer content = {snapshot->data, snapshot->len};
     struct raft_snapshot first = {
         .index = 2, .term = 1, .configuration_index = 1, .bufs = &content, .n_bufs = 1};
-    int rc = open_directory(&d, dir);
-    rc = rc ? rc : configuration_of_voters(voters, n, &first.configuration);
-    rc = rc ? rc : raft_bootstrap(&d.raft, &first.configuration);
-    rc = rc ? rc : store_snapshot(&d, &first);
-    close_directory(&d);
+    int rc = configuration_of_voters(voters, n, &first.configuration);
+    struct stored_snapshot stored = {0};
+    if (rc == 0)
+        stored = stored_snapshot_encode(&first);
+    else
+        error_setf(err, "cannot write the log in %s: %s", dir, raft_strerror(rc));
+    bool ok = rc == 0 && raft_metadata_save(dir, &(struct raft_metadata){.term = 1}, err) &&
+              stored_snapshot_write(dir, &stored, err);
+    stored_snapshot_clear(&stored);
     raft_configuration_close(&first.configuration);
-    if (rc != 0)
-        error_setf(err, "cannot write the log in %s: %s", dir, libraft_io_error(&d.io, rc));
-    return rc == 0;
+    return ok;
 }
 
 bool consensus_each_snapshot(const char *dir, void (*visit)(void *data, const struct buf *snapshot),
                              void *data)
 {
-    DIR *listing = opendir(dir);
-    if (!listing)
+    cleanup_listing struct log_listing listing = {0};
+    if (!log_list(dir, &listing, NULL))
         return false;
-    for (const struct dirent *file; (file = readdir(listing));) {
-        if (fnmatch("snapshot-*", file->d_name, 0) != 0 || fnmatch("*.meta", file->d_name, 0) == 0)
+    for (const struct log_file *f = listing.files; f < listing.files + listing.n; f++) {
+        if (f->kind != LOG_SNAPSHOT)
             continue;
-        cleanup_free char *path = mem_printf("%s/%s", dir, file->d_name);
         cleanup_buf struct buf content = {0};
-        if (buf_read_file(&content, path, NULL))
-            visit(data, &content);
+        if (!log_read_file(dir, f->name.text, &content, NULL))
+            return false;
+        visit(data, &content);
     }
-    closedir(listing);
     return true;
 }

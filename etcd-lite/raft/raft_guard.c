@@ -60,7 +60,7 @@ static void stop_on_fault(struct raft_guard *g, struct raft_io *io, enum raft_gu
 }
 
 /* --- 2: what is committed here, the leader has as well --- */
-static void drop_entries(struct raft_append_entries *a)
+void raft_guard_drop_entries(struct raft_append_entries *a)
 {
     if (a->n_entries == 0)
         return;
@@ -78,7 +78,7 @@ static void trim(struct raft *r, struct raft_append_entries *a)
         return;
     raft_index drop = r->commit_index - a->prev_log_index;
     if (drop >= a->n_entries) {
-        drop_entries(a);
+        raft_guard_drop_entries(a);
     } else {
         a->n_entries -= (unsigned)drop;
         memmove(a->entries, a->entries + drop, a->n_entries * sizeof(*a->entries));
@@ -118,7 +118,7 @@ static void on_append_entries(struct raft_guard *g, struct raft_io *io, struct r
     if (a->term >= r->current_term) { /* else it will be refused */
         g->heard_of_leader = io->time(io);
         if (is_contradicted(r, a)) {
-            drop_entries(a);
+            raft_guard_drop_entries(a);
             stop_on_fault(g, io, GUARD_CONTRADICTED);
             return;
         }
@@ -168,7 +168,7 @@ void raft_guard_claim_term(struct raft_guard *g)
 static void drop_message(struct raft_message *m)
 {
     if (m->type == RAFT_APPEND_ENTRIES) {
-        drop_entries(&m->append_entries);
+        raft_guard_drop_entries(&m->append_entries);
     } else if (m->type == RAFT_INSTALL_SNAPSHOT) {
         raft_configuration_close(&m->install_snapshot.conf);
         raft_free(m->install_snapshot.data.base);

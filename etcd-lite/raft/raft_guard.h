@@ -55,6 +55,8 @@ void raft_guard_claim_term(struct raft_guard *g);
 void raft_guard_restored(struct raft_guard *g);
 void raft_guard_free(struct raft_guard *g);
 
+/* Frees the message's entries. */
+void raft_guard_drop_entries(struct raft_append_entries *a);
 /* Lowers the message's commit index to the last entry that it covers. */
 void raft_guard_limit_commit(struct raft_append_entries *a);
 /* What libraft puts into an entry of type RAFT_CHANGE. */

@@ -35,7 +35,11 @@
  * 15. It truncates its log at a leader's cancelled append, and crashes if another leader has
  *    shortened the log since. -> on_appended reports success while it closes.
  * 16. A leader counts copies only of its last stored entry, so nothing is committed while newer
- *    entries keep coming within a round trip. -> commit_replicated. */
+ *    entries keep coming within a round trip. -> commit_replicated.
+ * 17. The only voter applies its log only after another append, which a full disk prevents. ->
+ *    raft_guard_started.
+ * 18. It frees a message's entries twice if the answer cannot be sent. -> raft_guard_send reports
+ *    the answer as sent and lost. */
 
 #ifndef RAFT_VERSION_NUMBER
 /* --- libraft's log --- */
@@ -144,14 +148,14 @@ static void on_append_entries(struct raft_guard *g, struct raft_append_entries *
     }
 }
 
-/* --- 10 and 12 --- */
+/* --- 10, 12 and 18 --- */
 int raft_guard_send(struct raft_guard *g, struct raft_io *io, struct raft_io_send *req,
                     const struct raft_message *m, raft_io_send_cb cb)
 {
     struct raft *r = g->raft;
     if (!m->server_address)
         return RAFT_NOCONNECTION;
-    if (m->type != RAFT_APPEND_ENTRIES_RESULT || m->append_entries_result.rejected)
+    if (m->type != RAFT_APPEND_ENTRIES_RESULT)
         return g->io_send(io, req, m, cb);
     struct raft_message copy = *m;
     raft_index same = r->commit_index;
@@ -159,9 +163,12 @@ int raft_guard_send(struct raft_guard *g, struct raft_io *io, struct raft_io_sen
         same = g->same_as_leader;
     if (same > r->last_stored)
         same = r->last_stored;
-    if (copy.append_entries_result.last_log_index > same)
+    if (!m->append_entries_result.rejected && copy.append_entries_result.last_log_index > same)
         copy.append_entries_result.last_log_index = same;
-    return g->io_send(io, req, &copy, cb);
+    int rc = g->io_send(io, req, &copy, cb);
+    if (rc != 0)
+        cb(req, rc);
+    return 0;
 }
 
 /* --- 9 --- */
@@ -325,7 +332,7 @@ static int guard_snapshot_put(struct raft_io *io, unsigned trailing,
     return g->io_snapshot_put(io, trailing, req, snapshot, cb);
 }
 
-void raft_guard_started(struct raft_guard *g)
+static void mark_uncommitted_change(struct raft_guard *g)
 {
     struct raft *r = g->raft;
     raft_index last = last_change(&r->log, r->log.offset + log_count(&r->log) + 1);
@@ -334,6 +341,16 @@ void raft_guard_started(struct raft_guard *g)
     raft_index before = last_change(&r->log, last);
     r->configuration_uncommitted_index = last;
     r->configuration_index = before ? before : g->snapshot_configuration_index;
+}
+
+void raft_guard_started(struct raft_guard *g)
+{
+    struct raft *r = g->raft;
+    mark_uncommitted_change(g);
+    if (r->state == RAFT_LEADER && r->last_stored > r->commit_index) { /* 17 */
+        r->commit_index = r->last_stored;
+        replicationApply(r);
+    }
 }
 
 /* 11: the configuration of a snapshot is committed. */

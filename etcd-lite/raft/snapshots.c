@@ -19,7 +19,7 @@ static int on_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigne
     /* After a restart, 0.22 may know a committed configuration that is newer than the state. */
     if (libraft_committed_change(&c->raft) > c->raft.commit_index)
         return RAFT_BUSY;
-    if (c->taking_snapshot || !c->o.snapshot_begin(c->o.data, &trailing))
+    if (c->taking_snapshot || c->unapplied || !c->o.snapshot_begin(c->o.data, &trailing))
         return RAFT_BUSY;
     *bufs = NULL;
     *n_bufs = 0;
@@ -57,7 +57,7 @@ static int put_snapshot(struct raft_io *io, unsigned trailing, struct raft_io_sn
 void consensus_snapshot_saved(struct consensus *c, const void *snapshot, size_t len)
 {
     struct snapshot_put *put = &c->saving;
-    int rc = c->closing ? RAFT_CANCELED : snapshot ? 0 : RAFT_IOERR;
+    int rc = c->closing ? RAFT_CANCELED : 0;
     if (rc == 0) {
         c->saved = (struct raft_buffer){(void *)snapshot, len};
         put->snapshot->bufs = &c->saved;
@@ -66,6 +66,7 @@ void consensus_snapshot_saved(struct consensus *c, const void *snapshot, size_t 
     }
     if (rc != 0)
         on_put(&put->request, rc);
+    append_finish_closing(c);
 }
 
 static int on_finalize(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_bufs)
@@ -107,8 +108,10 @@ void snapshots_filter_message(struct raft_io *io, struct raft_message *m)
 {
     struct consensus *c = consensus_of(io);
     const struct raft_install_snapshot *offered = &m->install_snapshot;
-    if (!election_admit_message(c, m))
+    if (!admission_allows(c, m, true) || !election_admit_message(c, m))
         return;
+    if (m->type == RAFT_APPEND_ENTRIES)
+        admission_limit_entries(c, &m->append_entries);
     if (m->type == RAFT_APPEND_ENTRIES_RESULT)
         leader_note_result(c, m);
     if (m->type != RAFT_INSTALL_SNAPSHOT || offered->term < c->raft.current_term ||

@@ -1,10 +1,8 @@
 /* Starts and closes an instance: wraps the backend's I/O, configures libraft, bootstraps a new
  * cluster and loads the log. A failed start says whether the data is damaged, because a damaged
  * member can be repaired from the others. */
-#include <string.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
-#include "common/linux/durable.h"
 #include "etcd-lite/base/metrics.h"
 #include "etcd-lite/raft/consensus_internal.h"
 
@@ -26,11 +24,15 @@ void raft_guard_stopped(struct raft_io *io, enum raft_guard_fault why)
                    "other members have started again without their data");
 }
 
+/* libraft is not told of an entry that cannot be applied: 0.15 would try it again, and 0.22 would
+ * abort. Nothing behind it is applied, and the owner stops. */
 static int on_apply(struct raft_fsm *fsm, const struct raft_buffer *entry, void **result)
 {
     struct consensus *c = fsm->data;
     *result = NULL;
-    return c->o.apply(c->o.data, entry->base, entry->len) ? 0 : RAFT_MALFORMED;
+    if (!c->unapplied && !c->o.apply(c->o.data, entry->base, entry->len))
+        c->unapplied = raft_last_applied(&c->raft) + 1;
+    return 0;
 }
 
 static int count_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *m,
@@ -39,6 +41,8 @@ static int count_send(struct raft_io *io, struct raft_io_send *req, const struct
     struct consensus *c = consensus_of(io);
     if (c->closing) /* 0.22 still sends a snapshot that it was loading */
         return RAFT_CANCELED;
+    if (!admission_allows(c, m, false))
+        return RAFT_NOCONNECTION;
     election_note_sent(c, m);
     if (c->o.is_connected(c->o.data, m->server_id))
         store_metric_record_peer(STORE_PEER_SENT_BYTES, m->server_id, (double)raft_message_size(m));
@@ -81,11 +85,6 @@ static int load_with_term_check(struct raft_io *io, raft_term *term, raft_id *vo
     int rc = c->backend.load(io, term, voted_for, snapshot, start_index, entries, n_entries);
     if (rc != 0)
         return rc;
-    /* libraft has renamed the open segments without a sync, and is about to reuse their names. */
-    if (c->dir) {
-        cleanup_free char *segment = mem_printf("%s/open-1", c->dir);
-        durable_sync_name(segment, NULL);
-    }
     if (!*snapshot && *n_entries && (*start_index != 1 || (*entries)->type != RAFT_CHANGE)) {
         snprintf(io->errmsg, sizeof(io->errmsg), "the snapshot before the log is missing");
         return RAFT_CORRUPT;
@@ -130,14 +129,6 @@ static bool init_libraft(struct consensus *c, struct error **err)
     return true;
 }
 
-/* libraft reports a file that is too short or unreadable like any other failed system call. */
-static bool means_damage(int rc, const char *message)
-{
-    return rc == RAFT_CORRUPT || rc == RAFT_MALFORMED ||
-           (rc == RAFT_IOERR && (strstr(message, "short read") || strstr(message, "has only") ||
-                                 strstr(message, "i/o error")));
-}
-
 static enum consensus_result report_damage(const char *why, struct error **err)
 {
     error_setf(err, "%s", why);
@@ -147,9 +138,10 @@ static enum consensus_result report_damage(const char *why, struct error **err)
 static enum consensus_result report_failure(const struct consensus *c, int rc, const char *what,
                                             struct error **err)
 {
-    if (means_damage(rc, consensus_error(c)))
-        return report_damage(consensus_error(c), err);
-    error_setf(err, "%s: %s (%s)", what, consensus_error(c), raft_strerror(rc));
+    const char *why = *consensus_error(c) ? consensus_error(c) : libraft_io_error(&c->io, rc);
+    if (rc == RAFT_CORRUPT || rc == RAFT_MALFORMED)
+        return report_damage(why, err);
+    error_setf(err, "%s: %s", what, why);
     return CONSENSUS_FAILED;
 }
 
@@ -229,6 +221,7 @@ void consensus_free(struct consensus *c)
         return;
     consensus_decline_offer(c);
     raft_guard_free(&c->guard);
+    system_free(c->system);
     free(c->dir);
     free(c);
 }

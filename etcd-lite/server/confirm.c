@@ -45,6 +45,9 @@ static bool answer_lease(struct server *s, struct op *op)
 
 static bool can_lead_reads(const struct server *s)
 {
+    /* A member without peers has applied its whole log at the start, also on a full disk. */
+    if (node_is_leader(s) && consensus_status(s->raft).n_servers == 1)
+        return true;
     return node_is_leader(s) && s->noop_applied == node_term(s);
 }
 
@@ -244,7 +247,8 @@ static void on_propose(struct server *s, uint64_t from, uint64_t connection, con
     struct entry_reader r;
     if (len < 8 || !entry_open(&r, p + 8, len - 8) || r.origin.member != from)
         return;
-    if (node_is_leader(s) && node_term(s) == frame_u64(p) &&
+    if (node_is_leader(s) && node_term(s) == frame_u64(p) && !consensus_status(s->raft).disk_stalls &&
+        entry_is_readable(r) &&
         consensus_propose(s->raft, p + 8, len - 8) == CONSENSUS_OK)
         return;
     cleanup_buf struct buf seqs = {0};

@@ -21,7 +21,8 @@
 
 #define CORRUPT_ADVICE                                                                             \
     "replace this member by a fresh one (etcdctl member remove, member add); if it is the others " \
-    "that are damaged, stop them and start this one without --experimental-initial-corrupt-check"
+    "that are damaged, stop them and start this one with "                                         \
+    "--experimental-initial-corrupt-check=false"
 
 struct job {
     struct job *next;
@@ -64,6 +65,8 @@ struct corruption {
     struct awaited awaited[MAX_MEMBERS];
     size_t n, n_awaited;
     int64_t revision, compact_revision, began_ms, sent_ms;
+    uint64_t began_index; /* applied when it began, */
+    int64_t began_revision; /* and the revision then */
     bool incomparable;
     int64_t catch_up_to; /* another has compacted our revision: the oldest that it has; else 0 */
 
@@ -139,8 +142,9 @@ void server_hash(struct server *s, int64_t revision, int64_t compact_revision, h
 static void send_hash(struct server *s, void *data, const struct store_hash *h)
 {
     struct question *q = data;
-    uint64_t frame[5] = {q->id, h->status, h->hash, (uint64_t)h->revision,
-                         (uint64_t)h->compact_revision};
+    uint64_t frame[7] = {q->id, h->status, h->hash, (uint64_t)h->revision,
+                         (uint64_t)h->compact_revision, consensus_status(s->raft).applied,
+                         (uint64_t)mvcc_revision(s->state.kv)};
     if (!s->stopping)
         peers_answer(s->peers, q->connection, FRAME_HASH_ANSWER, frame, sizeof(frame));
     free(q);
@@ -221,7 +225,7 @@ static void log_initial_check(const struct corruption *c)
     if (c->n > 1)
         log_info("This member's data matches the other members'", "members", log_int((long long)c->n - 1),
                  "revision", log_int(c->revision), "ms", log_int(c->checked_ms - c->began_ms));
-    else if (consensus_status(c->server->raft).n_servers > 1)
+    else
         log_warn("This member's data could not be compared with any other's", "reason",
                  c->incomparable ? "they do not have its revision" : "none has answered",
                  "revision", log_int(c->revision));
@@ -343,13 +347,24 @@ void corruption_peer_down(struct corruption *c, uint64_t member)
         a->asked = false;
 }
 
+/* A hash up to our revision does not show that we lack later ones. But the revision never falls as
+ * the log is applied, and is the same for all at the same index. */
+static bool contradicts(const struct corruption *c, uint64_t index, int64_t revision)
+{
+    return (index <= c->began_index && revision > c->began_revision) ||
+           (index >= c->began_index && revision < c->began_revision);
+}
+
 static void on_answer(struct corruption *c, uint64_t from, const uint8_t *p, size_t len)
 {
     if (len < 40 || c->mode == MODE_NONE || !c->sent || frame_u64(p) != c->id)
         return;
     uint32_t hash = (uint32_t)frame_u64(p + 16);
     int64_t compacted = (int64_t)frame_u64(p + 32);
-    if (frame_u64(p + 8) != KV_OK || (int64_t)frame_u64(p + 24) != c->revision ||
+    if (len >= 56 && contradicts(c, frame_u64(p + 40), (int64_t)frame_u64(p + 48))) {
+        count_answer(c, from, ~c->answers[0].hash);
+        stop_waiting_for(c, from);
+    } else if (frame_u64(p + 8) != KV_OK || (int64_t)frame_u64(p + 24) != c->revision ||
         compacted < c->compact_revision) {
         c->incomparable = true;
         if (compacted > c->revision && compacted > c->catch_up_to)
@@ -414,6 +429,8 @@ static void start_comparison(struct corruption *c, int mode, int64_t now)
     c->n = c->n_awaited = 0;
     c->catch_up_to = 0;
     c->began_ms = now;
+    c->began_index = consensus_status(c->server->raft).applied;
+    c->began_revision = mvcc_revision(c->server->state.kv);
     server_hash(c->server, 0, 0, on_own_sum, NULL);
 }
 
@@ -431,7 +448,9 @@ static void start_initial_comparison(struct corruption *c, int64_t now)
 {
     if (!c->catch_up_deadline_ms)
         c->catch_up_deadline_ms = now + CATCH_UP_MS;
-    if (mvcc_revision(c->server->state.kv) >= c->catch_up_to || now >= c->catch_up_deadline_ms)
+    if (consensus_status(c->server->raft).n_servers < 2)
+        c->initial_over = true;
+    else if (mvcc_revision(c->server->state.kv) >= c->catch_up_to || now >= c->catch_up_deadline_ms)
         start_comparison(c, MODE_INITIAL, now);
 }
 
@@ -440,7 +459,7 @@ void corruption_work(struct corruption *c)
     struct server *s = c->server;
     if (c->questions)
         look_at_questions(c, server_now_ms());
-    if (!c->initial_over && c->mode == MODE_NONE && atomic_load(&s->ready))
+    if (!c->initial_over && c->mode == MODE_NONE && s->passed_barrier)
         start_initial_comparison(c, server_now_ms());
     if (c->initial_over && !atomic_load(&s->initial_check_over))
         server_note_initial_check(s);

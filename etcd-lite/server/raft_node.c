@@ -12,6 +12,7 @@
 #include "etcd-lite/server/corruption.h"
 #include "etcd-lite/base/damage.h"
 #include "etcd-lite/base/data_dir.h"
+#include "etcd-lite/disk/snapshot_file.h"
 #include "etcd-lite/kv/members.h"
 #include "etcd-lite/base/metrics.h"
 #include "etcd-lite/server/raft_snapshot.h"
@@ -87,23 +88,27 @@ static bool on_apply(void *server, const void *entry, size_t len)
         struct apply_result res;
         if (c.noop && (uint64_t)c.noop->term > noop)
             noop = (uint64_t)c.noop->term;
-        state_apply(&s->state, &c, &arena, &res);
+        struct op *op = ours ? pending_take(s, seq) : NULL;
+        if (op)
+            state_apply(&s->state, &c, &arena, &res);
+        else
+            state_apply_unanswered(&s->state, &c, &arena);
         s->members_changed |= members_is_command(&c);
         if (!c.noop && !c.publish && !c.members_init)
             s->client_index = index;
-        struct op *op = ours ? pending_take(s, seq) : NULL;
         if (op)
             outcomes[n++] = (struct outcome){op, res};
     }
     pthread_rwlock_unlock(&s->state.lock);
+    if (n)
+        keep_answers(s, &arena, outcomes, n);
     if (r.left > 0) {
-        server_fail(s, "A log entry cannot be read", "a command in it is malformed");
+        server_fail_advised(s, "A log entry cannot be read",
+                            "a command in it is malformed or of a newer version", FORMAT_ADVICE);
         return false;
     }
     if (ours)
         proposals_settled(s);
-    if (n)
-        keep_answers(s, &arena, outcomes, n);
     if (s->watches && !s->has_news && mvcc_revision(s->state.kv) > before) {
         s->has_news = true;
         s->news_after = before;
@@ -242,7 +247,7 @@ void node_look(struct server *s)
     atomic_store(&s->ready, !atomic_load(&s->failed) && leader != 0 &&
                                 (role == CONSENSUS_LEADER
                                      ? s->noop_applied == r.term
-                                     : r.applied > 0 && has_joined(s) && r.applied >= r.committed));
+                                     : s->passed_barrier && has_joined(s) && r.applied >= r.committed));
 }
 
 void server_list_members(struct server *s, struct arena *a, struct msg_list *out)
@@ -250,9 +255,19 @@ void server_list_members(struct server *s, struct arena *a, struct msg_list *out
     members_list(&s->state, a, out);
 }
 
+/* A log that has matched the leader's since the start, and then differs at an earlier entry, is no
+ * last copy of another cluster's. It has kept entries that a failed truncation should have removed. */
+static bool has_forked(const struct server *s)
+{
+    return !server_is_checked(s) && consensus_status(s->raft).committed > s->committed_at_start;
+}
+
 static void on_fault(void *server, enum consensus_fault fault, const char *reason)
 {
-    if (fault == CONSENSUS_CONTRADICTED)
+    if (fault == CONSENSUS_CONTRADICTED && has_forked(server))
+        server_repair(server, "This member's log differs from the leader's",
+                      "it holds entries that were never committed");
+    else if (fault == CONSENSUS_CONTRADICTED)
         server_fail_advised(server, "The cluster's log contradicts what was committed here", reason,
                             LAST_COPY_ADVICE);
     else
@@ -334,16 +349,18 @@ static bool fail_as_damaged(const char *why, struct error **err)
 static bool check_files(struct server *s, const char *dir, struct error **err)
 {
     cleanup_error struct error *e = NULL;
-    bool damaged = false, mark_lost = false;
+    bool damaged = false;
+    struct consensus_files files = {.is_own_snapshot = snapshot_list_is_by,
+                                    .data = &s->o.member_id};
     s->data_ids = data_ids_open(s->o.data_dir, &damaged, &e);
     enum consensus_result result = damaged ? CONSENSUS_DAMAGED : CONSENSUS_FAILED;
     if (s->data_ids) {
-        bool alone = !s->o.joining && s->o.n_members < 2 && !data_ids_knows_others(s->data_ids);
-        result = consensus_check_files(s->raft, dir, alone, commit_mark_read(s->o.data_dir),
-                                       &mark_lost, &e);
+        files.alone = !s->o.joining && s->o.n_members < 2 && !data_ids_knows_others(s->data_ids);
+        files.committed = commit_mark_read(s->o.data_dir);
+        result = consensus_check_files(s->raft, dir, &files, &e);
     }
     cleanup_free char *mark = mem_printf("%s/" COMMIT_MARK_FILE, s->o.data_dir);
-    if (mark_lost && !data_dir_remove(mark, err))
+    if (result == CONSENSUS_OK && files.mark_lost && !data_dir_remove(mark, err))
         return false;
     if (result == CONSENSUS_DAMAGED)
         return fail_as_damaged(error_message(e), err);
@@ -371,6 +388,7 @@ static bool load_log(struct server *s, struct error **err)
         error_setf(err, "%s", error_message(e));
         return false;
     }
+    s->committed_at_start = consensus_status(s->raft).committed;
     s->commit_mark = commit_mark_open(s->o.data_dir, &s->loop);
     uv_timer_start(&s->fast_tick, on_fast_tick, CONSENSUS_TICK_MS, CONSENSUS_TICK_MS);
     return true;
@@ -433,7 +451,7 @@ bool node_init(struct server *s, struct error **err)
         return false;
     s->snapshots = snapshots_new(s, snapshots, dir);
     s->corruption = corruption_new(s);
-    if (!consensus_use_system(s->raft, &s->loop, dir, s->transport, err) || !load_log(s, err))
+    if (!consensus_use_system(s->raft, &s->loop, s->transport, err) || !load_log(s, err))
         return false;
     snapshots_started(s->snapshots);
     s->members_changed = true;
@@ -486,11 +504,11 @@ void node_close(struct server *s)
     uv_close((uv_handle_t *)&s->fast_tick, NULL);
     if (s->peers)
         peers_stop(s->peers);
-    if (s->snapshots)
-        snapshots_stop(s->snapshots);
     if (s->corruption)
         corruption_stop(s->corruption);
     consensus_close(s->raft);
+    if (s->snapshots)
+        snapshots_stop(s->snapshots);
     if (s->transport)
         transport_stop(s->transport);
 }

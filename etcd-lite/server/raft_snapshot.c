@@ -3,6 +3,7 @@
  * only after that libraft stores the list that names the file. Files that no list needs any more
  * are removed with the next snapshot. */
 #include "etcd-lite/server/raft_snapshot.h"
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,6 +13,8 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "etcd-lite/base/damage.h"
+#include "etcd-lite/server/defragment.h"
 #include "etcd-lite/server/fetch.h"
 #include "etcd-lite/server/server_internal.h"
 #include "etcd-lite/disk/snapshot.h"
@@ -34,6 +37,8 @@
 /* libraft keeps two lists, and files are removed when the next snapshot begins. */
 #define SNAPSHOTS_TO_SWEEP 3
 #define SWEEP_STEP_MS  500
+#define RETRY_MS       500
+#define UNSAVED_MAX    (2 * LOG_BYTES_MAX) /* of log; then it waits until a snapshot can be saved */
 #define SHRINK_MS      5000
 #define UNMAP_MS       10000 /* how often files without references are unmapped */
 
@@ -58,6 +63,9 @@ struct snapshots {
     bool taken_ok, may_sweep;
     struct buf list; /* what libraft stores */
     uv_work_t save_work;
+    int save_errno;   /* of the last attempt; its thread's */
+    int failure;      /* the same, for the raft thread */
+    int64_t retry_ms; /* when the next attempt is due; 0 if none is waiting */
 
     /* A new base. */
     uv_work_t base_work;
@@ -65,6 +73,8 @@ struct snapshots {
     atomic_bool base_stop, base_wanted;
     struct snapshot_file base, base_made; /* the second is its thread's, */
     struct snapshot_values base_values;   /* and so are these while it runs */
+    int base_errno, base_failure; /* as save_errno and failure */
+    struct defragmentations defragmentations;
     bool base_ok; /* not beside the flags above, which the compiler reads as one word */
 
     int64_t shrunk_compaction, shrunk_ms; /* when a base was last begun to free disk space */
@@ -90,6 +100,7 @@ static void write_base(uv_work_t *work)
     cleanup_error struct error *e = NULL;
     sn->base_ok = snapshot_base_write(&sn->server->state, sn->dir, &sn->base_made, &sn->base_stop,
                                       &sn->base_values, &e);
+    sn->base_errno = sn->base_ok ? 0 : e->errno_value ? e->errno_value : EIO;
     if (!sn->base_ok && !atomic_load(&sn->base_stop))
         log_warn("Cannot write a new base of the snapshot", "err", error_message(e));
 }
@@ -100,6 +111,8 @@ static void on_base_written(uv_work_t *work, int status)
     (void)status;
     sn->base_running = false;
     sn->base_ready = sn->base_ok && !atomic_load(&sn->base_stop);
+    sn->base_failure = sn->base_errno;
+    defragment_note_written(sn->server, &sn->defragmentations, health_of_disk(sn->base_failure));
     if (!sn->base_ready) {
         snapshot_values_clear(&sn->base_values);
         return;
@@ -124,6 +137,7 @@ static void start_base(struct snapshots *sn)
     new_name(sn, &sn->base, "base");
     sn->base_made = sn->base;
     atomic_store(&sn->base_stop, false);
+    defragment_note_begun(&sn->defragmentations);
     sn->base_work.data = sn;
     sn->base_running =
         uv_queue_work(&sn->server->loop, &sn->base_work, write_base, on_base_written) == 0;
@@ -133,6 +147,8 @@ static void drop_base(struct snapshots *sn)
 {
     atomic_store(&sn->base_stop, true);
     sn->base_ready = false;
+    if (defragment_note_dropped(&sn->defragmentations))
+        atomic_store(&sn->base_wanted, true);
     if (!sn->base_running)
         snapshot_values_clear(&sn->base_values);
 }
@@ -182,11 +198,17 @@ static unsigned trailing(const struct snapshots *sn)
 static void save_changes(uv_work_t *work);
 static void on_saved(uv_work_t *work, int status);
 
+/* A longer list could not be loaded again. It grows only while no base can be written. */
+static bool needs_base(const struct snapshots *sn)
+{
+    return sn->saved.n + 1 >= SNAPSHOT_FILES_MAX && !sn->base_ready && !sn->changes;
+}
+
 static bool on_snapshot(void *server, unsigned *kept_entries)
 {
     struct server *s = server;
     struct snapshots *sn = s->snapshots;
-    if (!sn->started)
+    if (!sn->started || needs_base(sn))
         return false;
     *kept_entries = trailing(sn);
     sn->log_bytes = sn->log_entries = 0;
@@ -225,20 +247,50 @@ static void save_changes(uv_work_t *work)
     if (sn->may_sweep)
         snapshot_files_sweep(sn->dir, sn->raft_dir, &sn->kept);
     if (!snapshot_changes_write(sn->changes, sn->dir, &sn->taken, &e)) {
-        log_warn("Cannot save a snapshot; will retry", "err", error_message(e));
+        if (!sn->save_errno)
+            log_warn("Cannot save a snapshot; will retry", "err", error_message(e));
+        sn->save_errno = e->errno_value ? e->errno_value : EIO;
         return;
     }
+    if (sn->save_errno)
+        log_info("Saving a snapshot works again");
+    sn->save_errno = 0;
     snapshot_list_add(&sn->taking, &sn->taken);
     buf_clear(&sn->list);
     snapshot_list_encode(&sn->taking, &sn->list);
     sn->taken_ok = true;
 }
 
+/* libraft 0.22 aborts if a snapshot fails, so the same one is tried until the member stops. */
 static void on_saved(uv_work_t *work, int status)
 {
     struct snapshots *sn = work->data;
     (void)status;
+    sn->failure = sn->save_errno;
+    if (!sn->taken_ok && !sn->server->closing) {
+        sn->retry_ms = server_now_ms() + RETRY_MS;
+        return;
+    }
     consensus_snapshot_saved(sn->server->raft, sn->taken_ok ? sn->list.data : NULL, sn->list.len);
+}
+
+int snapshots_failure(const struct snapshots *sn)
+{
+    return needs_base(sn) ? sn->base_failure : sn->failure;
+}
+
+static void retry_saving(struct snapshots *sn, int64_t now_ms)
+{
+    /* All of the log is in memory. */
+    consensus_hold_log(sn->server->raft, sn->log_bytes > UNSAVED_MAX ? snapshots_failure(sn) : 0);
+    if (needs_base(sn) && !sn->base_running && now_ms - sn->shrunk_ms >= SHRINK_MS) {
+        sn->shrunk_ms = now_ms;
+        atomic_store(&sn->base_wanted, true);
+    }
+    if (!sn->retry_ms || now_ms < sn->retry_ms)
+        return;
+    sn->retry_ms = 0;
+    uv_queue_work(&sn->server->loop, &sn->save_work, save_changes, on_saved);
 }
 
 /* Also when libraft could not store its part: our file is there, and the next list goes on from it.
@@ -257,6 +309,7 @@ static void on_snapshot_finalize(void *server)
         strcmp(sn->taking.files[0].name, sn->base.name) == 0) {
         sn->base_ready = false;
         snapshot_values_move(&sn->base_values, s->state.kv);
+        defragment_note_stored(s, &sn->defragmentations);
     }
     snapshot_list_clear(&sn->saved);
     sn->saved = sn->taking;
@@ -283,6 +336,11 @@ static enum consensus_result on_restore(void *server, const void *list, size_t l
     }
     if (!snapshot_list_decode(&l, list, len, &e) || !snapshot_load(&s->state, &l, sn->dir, &e)) {
         snapshot_list_clear(&l);
+        if (!damage_is_cause(e)) {
+            server_fail_advised(s, "Cannot restore from a snapshot", error_message(e),
+                                "remove the cause, then start this member again");
+            return CONSENSUS_FAILED;
+        }
         server_repair(s, "Cannot restore from a snapshot", error_message(e));
         return CONSENSUS_DAMAGED;
     }
@@ -301,7 +359,8 @@ static enum consensus_result on_restore(void *server, const void *list, size_t l
 static void on_offered(void *server, uint64_t from, const void *list, size_t len)
 {
     struct snapshots *sn = ((struct server *)server)->snapshots;
-    if (sn->changes && sn->may_sweep) /* the sweep would remove what is fetched meanwhile */
+    bool sweeps = sn->changes && sn->may_sweep; /* it would remove what is fetched meanwhile */
+    if (sweeps || consensus_status(sn->server->raft).disk_failure)
         consensus_decline_offer(sn->server->raft);
     else
         fetch_offer(sn->fetch, from, list, len, &sn->saved);
@@ -350,13 +409,15 @@ static void take_due_snapshot(struct snapshots *sn, int64_t now_ms)
 void snapshots_tick(struct snapshots *sn, int64_t now_ms)
 {
     fetch_tick(sn->fetch, now_ms);
+    retry_saving(sn, now_ms);
+    defragment_tick(sn->server, &sn->defragmentations, now_ms);
     if (now_ms - sn->unmapped_ms > UNMAP_MS && !sn->server->stopping) {
         sn->unmapped_ms = now_ms;
         server_offload(sn->server, unmap_unused, NULL);
     }
     take_due_snapshot(sn, now_ms);
     if (should_shrink(sn, now_ms))
-        snapshots_want_base(sn);
+        atomic_store(&sn->base_wanted, true);
     if (sn->base_running || sn->changes || sn->server->stopping ||
         !atomic_exchange(&sn->base_wanted, false))
         return;
@@ -364,13 +425,15 @@ void snapshots_tick(struct snapshots *sn, int64_t now_ms)
     if (sn->base_ready) { /* it is in no list yet */
         cleanup_free char *unused = mem_printf("%s/%s", sn->dir, sn->base.name);
         drop_base(sn);
+        atomic_store(&sn->base_wanted, false);
         unlink(unused);
     }
     start_base(sn);
 }
 
-void snapshots_want_base(struct snapshots *sn)
+void snapshots_defragment(struct snapshots *sn, struct op *op)
 {
+    queue_push(&sn->defragmentations.requested, op);
     atomic_store(&sn->base_wanted, true);
 }
 
@@ -415,6 +478,9 @@ void snapshots_stop(struct snapshots *sn)
 {
     atomic_store(&sn->base_stop, true);
     fetch_stop(sn->fetch);
+    defragment_fail_all(sn->server, &sn->defragmentations, KV_STOPPED);
+    if (sn->retry_ms)
+        consensus_snapshot_saved(sn->server->raft, NULL, 0);
 }
 
 void snapshots_free(struct snapshots *sn)

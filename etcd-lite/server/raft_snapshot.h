@@ -14,6 +14,7 @@
 #include "common/base/error.h"
 #include "etcd-lite/raft/consensus.h"
 
+struct op;
 struct server;
 struct snapshots;
 /* The directories exist. */
@@ -31,6 +32,8 @@ void snapshots_tick(struct snapshots *sn, int64_t now_ms);
 void snapshots_peer_down(struct snapshots *sn, uint64_t peer);
 void snapshots_on_frame(struct snapshots *sn, uint64_t from, uint64_t connection, uint8_t type,
                         const uint8_t *p, size_t len);
-/* Writes a new base soon, whether it is needed or not. Any thread. */
-void snapshots_want_base(struct snapshots *sn);
-void snapshots_stop(struct snapshots *sn); /* then run the loop dry */
+/* Writes a new base, whether it is needed or not, and then finishes the operation. */
+void snapshots_defragment(struct snapshots *sn, struct op *op);
+/* The errno of the snapshot that cannot be saved, or 0. */
+int snapshots_failure(const struct snapshots *sn);
+void snapshots_stop(struct snapshots *sn); /* after consensus_close(); then run the loop dry */

@@ -96,7 +96,7 @@ void queue_expire(struct server *s, struct op_queue *q, int64_t now)
             op_finish(s, op, s->leader || op->was_sent ? KV_TIMEOUT : KV_NO_LEADER);
 }
 
-static void queue_fail(struct server *s, struct op_queue *q, enum kv_status status)
+void queue_fail(struct server *s, struct op_queue *q, enum kv_status status)
 {
     for (struct op *op; (op = queue_pop(q));)
         op_finish(s, op, status);
@@ -228,7 +228,7 @@ void proposals_flush(struct server *s)
         bool leader = node_is_leader(s);
         if (leader && consensus_status(s->raft).disk_stalls)
             return; /* more entries would only pile up in memory */
-        if (!leader && (!s->leader || s->leader == s->o.member_id || s->forward_blocked))
+        if (!leader && (health_refusal(s) || !s->leader || s->leader == s->o.member_id || s->forward_blocked))
             return;
         struct op_queue batch = {0};
         buf_clear(&entry);
@@ -374,6 +374,15 @@ void server_note_restored(struct server *s)
     atomic_store(&s->wake_watches, true);
 }
 
+static void accept_op(struct server *s, struct op *op)
+{
+    queue_push(!server_is_checked(s)    ? &s->unchecked
+               : op->kind == OP_PROPOSE ? &s->unsent
+               : op->kind == OP_MEMBER  ? &s->changes
+                                        : &s->reads,
+               op);
+}
+
 void server_work(struct server *s)
 {
     if (s->stopping) {
@@ -381,6 +390,9 @@ void server_work(struct server *s)
         return;
     }
     node_look(s);
+    health_work(s);
+    while (s->unchecked.head && server_is_checked(s))
+        accept_op(s, queue_pop(&s->unchecked));
     members_work(s);
     proposals_flush(s);
     node_answer(s);
@@ -420,10 +432,7 @@ static void on_wake(uv_async_t *async)
             node_answer(s); /* it may tell watchers how far we are */
             op_finish(s, op, KV_OK);
         } else {
-            queue_push(op->kind == OP_PROPOSE  ? &s->unsent
-                       : op->kind == OP_MEMBER ? &s->changes
-                                               : &s->reads,
-                       op);
+            accept_op(s, op);
         }
     }
     if (atomic_load(&s->stop_requested))
@@ -434,7 +443,8 @@ static void watches_tick(struct server *s, int64_t now)
 {
     if (!s->watches)
         return;
-    if (s->leader)
+    /* A follower that cannot store entries gets no more events, just as if it had no leader. */
+    if (s->leader && (node_is_leader(s) || !health_refusal(s)))
         s->had_leader_ms = now;
     else if (s->o.on_no_leader && now - s->had_leader_ms >= 3 * election_ms(s))
         s->o.on_no_leader();
@@ -457,8 +467,12 @@ static void on_tick(uv_timer_t *timer)
     struct server *s = timer->data;
     int64_t now = server_now_ms();
     s->forward_blocked = false;
-    if (consensus_status(s->raft).disk_stalls && reserve_is_exhausted() && node_is_leader(s))
-        queue_fail(s, &s->unsent, KV_NO_SPACE);
+    enum kv_status refusal = health_refusal(s);
+    if (refusal)
+        queue_fail(s, &s->unsent, refusal);
+    if (refusal && !node_is_leader(s))
+        queue_fail(s, &s->waiting, refusal);
+    queue_expire(s, &s->unchecked, now);
     queue_expire(s, &s->unsent, now);
     struct op_queue late = {0};
     pending_collect(s, 0, now, &late);
@@ -559,6 +573,7 @@ static void stop_now(struct server *s)
     if (s->stopping)
         return;
     s->stopping = true;
+    queue_fail(s, &s->unchecked, KV_STOPPED);
     queue_fail(s, &s->unsent, KV_STOPPED);
     struct op_queue lost = {0};
     pending_collect(s, UINT64_MAX, INT64_MIN, &lost);
@@ -674,9 +689,9 @@ bool server_check_initially(struct server *s)
     return !atomic_load(&s->failed);
 }
 
-void server_defragment(struct server *s)
+void server_defragment(struct server *s, struct op *op)
 {
-    snapshots_want_base(s->snapshots);
+    snapshots_defragment(s->snapshots, op);
 }
 
 struct state *server_state(struct server *s)
@@ -696,7 +711,7 @@ struct watch_hub *server_watches(struct server *s)
 
 bool server_ready(struct server *s)
 {
-    return atomic_load(&s->ready);
+    return atomic_load(&s->ready) && server_is_checked(s);
 }
 
 bool server_failed(const struct server *s)

@@ -128,13 +128,20 @@ void server_get_status(struct server *s, struct server_status *out);
 enum kv_status server_move_leader(struct server *s, uint64_t to,
                                   void (*done)(struct server *s, bool moved, void *data),
                                   void *data);
-/* Writes all data anew in the background, soon. Any thread. */
-void server_defragment(struct server *s);
+/* Writes all data anew in the background, and then calls op->done. Raft thread. */
+void server_defragment(struct server *s, struct op *op);
 /* Members as raft knows them (raft thread). */
 void server_list_members(struct server *s, struct arena *a, struct msg_list *out);
 /* Waits, not long, until this member has compared its data with others' (if it is to): then clients
  * may be served. False when it was damaged, or has failed otherwise. */
 bool server_check_initially(struct server *s);
+/* These three are for any thread. Why the member cannot keep up: KV_DISK_FULL, KV_DISK_FAILED,
+ * KV_BEHIND; else KV_OK. */
+enum kv_status server_trouble(const struct server *s);
+/* Whether that comparison is over. Until then, all operations but OP_CALL wait. */
+bool server_is_checked(const struct server *s);
+/* A member that has found no leader cannot compare, and serves its last snapshot as it is. */
+bool server_allows_local_read(const struct server *s);
 /* A sum over the whole store (hash.h): on the raft thread, one after the other; done hears of it
  * there, also of its failure. */
 typedef void hash_done(struct server *s, void *data, const struct store_hash *h);

@@ -12,7 +12,7 @@
 #include "etcd-lite/network/transport.h"
 
 #define PENDING_BUCKETS 4096
-#define MAX_MEMBERS     16
+#define MAX_MEMBERS     (MEMBERS_MAX + 1)
 
 struct op_queue {
     struct op *head, **tail; /* tail NULL: empty */
@@ -20,6 +20,7 @@ struct op_queue {
 void queue_push(struct op_queue *q, struct op *op);
 struct op *queue_pop(struct op_queue *q);
 void queue_append(struct op_queue *q, struct op_queue *from); /* from is empty afterwards */
+void queue_fail(struct server *s, struct op_queue *q, enum kv_status status);
 
 struct server {
     struct server_options o;
@@ -49,6 +50,7 @@ struct server {
     struct peers *peers;
     struct consensus *raft;
     struct commit_mark *commit_mark;
+    uint64_t committed_at_start;
     uint64_t client_index;   /* the last applied entry that a client may know of */
     struct answers *answers; /* to what is applied */
     bool has_news;           /* for watchers: all after this revision */
@@ -78,6 +80,14 @@ struct server {
     size_t n_strangers;
     bool asking_caller; /* whether it leads the cluster that this member has lost */
     int64_t asked_caller_ms;
+
+    /* health.c */
+    _Atomic enum kv_status trouble;
+    atomic_bool met_leader;
+    bool awaits_barrier, passed_barrier; /* the latter: once since the start */
+    bool behind;
+    int64_t barrier_ms;        /* when the last one was requested, or a leader was last missing */
+    struct op_queue unchecked; /* clients' operations that wait for the initial check */
 
     /* What we last saw of raft. */
     enum consensus_state role;
@@ -147,6 +157,12 @@ void reads_on_frame(struct server *s, uint64_t from, uint64_t connection, uint8_
 void reads_peer_up(struct server *s, uint64_t peer);
 void reads_peer_down(struct server *s, uint64_t peer);
 void queue_expire(struct server *s, struct op_queue *q, int64_t now);
+
+/* health.c */
+void health_work(struct server *s);
+enum kv_status health_of_disk(int failure); /* an errno, or 0 */
+/* What writes get that have not been sent, or KV_OK if they are to wait. */
+enum kv_status health_refusal(const struct server *s);
 
 /* member_change.c */
 void members_look(struct server *s); /* notices changes */

@@ -7,6 +7,7 @@ enum {
     FAILED_PRECONDITION = 9,
     OUT_OF_RANGE = 11,
     UNIMPLEMENTED = 12,
+    INTERNAL = 13,
     UNAVAILABLE = 14,
     DATA_LOSS = 15
 };
@@ -63,6 +64,9 @@ static const struct kv_status_info infos[KV_STATUS_COUNT] = {
     [KV_NO_USERS] = {UNIMPLEMENTED, 501,
                      "etcdserver: users and roles are not supported: clients are authenticated by "
                      "certificates"},
+    [KV_DISK_FULL] = {RESOURCE_EXHAUSTED, 429, "etcdserver: no space left on the member's disk"},
+    [KV_DISK_FAILED] = {INTERNAL, 500, "etcdserver: the member cannot write to its disk"},
+    [KV_BEHIND] = {UNAVAILABLE, 503, "etcdserver: the member is far behind the leader"},
     [KV_UNIMPLEMENTED] = {UNIMPLEMENTED, 501, "etcdserver: not implemented"},
 };
 

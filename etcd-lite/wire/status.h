@@ -44,6 +44,9 @@ enum kv_status {
     KV_USER_NOT_FOUND,
     KV_ROLE_NOT_FOUND,
     KV_NO_USERS,
+    KV_DISK_FULL,
+    KV_DISK_FAILED,
+    KV_BEHIND,
     KV_STATUS_COUNT
 };
 struct kv_status_info {

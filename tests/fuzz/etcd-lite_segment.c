@@ -2,7 +2,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
-#include "etcd-lite/raft/log_files.h"
+#include "etcd-lite/raft/segment.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -10,5 +10,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int64_t at = log_segment_damage(&scan, false, true);
     if (at != -1 && (size_t)at >= size)
         abort();
+    struct raft_entry *entries = calloc(scan.entries + 1, sizeof(*entries));
+    segment_decode((uint8_t *)data, scan.entries, entries);
+    const struct raft_buffer *last = scan.entries ? &entries[scan.entries - 1].buf : NULL;
+    if (last && (const uint8_t *)last->base + last->len != data + scan.intact_end)
+        abort();
+    free(entries);
     return 0;
 }

@@ -1,9 +1,7 @@
 """Makes the network, the disks and the processors of all hosts slow."""
 import contextlib
 import ctypes
-import errno
 import fcntl
-import os
 import struct
 import subprocess
 import threading
@@ -29,8 +27,8 @@ class Flushes:
         library.seccomp_init.restype = ctypes.c_void_p
         rules = ctypes.c_void_p(library.seccomp_init(SCMP_ACT_ALLOW))
         library.seccomp_attr_set(rules, SCMP_FLTATR_CTL_NNP, 0)
-        # The store appends to its log with io_submit and O_DSYNC.
-        self.calls = {library.seccomp_syscall_resolve_name(name.encode()): name for name in ("fsync", "fdatasync", "syncfs", "io_submit")}
+        # The store appends to its log with pwritev and O_DSYNC.
+        self.calls = {library.seccomp_syscall_resolve_name(name.encode()): name for name in ("fsync", "fdatasync", "syncfs", "pwritev")}
         if any(library.seccomp_rule_add(rules, SCMP_ACT_NOTIFY, number, 0) for number in self.calls) or library.seccomp_load(rules):
             raise RuntimeError("cannot load a seccomp filter")
         self.listener = library.seccomp_notify_fd(rules)
@@ -39,25 +37,16 @@ class Flushes:
     def serve(self) -> None:
         while True:
             with contextlib.suppress(OSError):  # The caller was killed or interrupted.
-                call, pid, number, third_argument = struct.unpack_from("QI4xi28xQ", fcntl.ioctl(self.listener, SECCOMP_IOCTL_NOTIF_RECV, bytes(80)))
+                call, number = struct.unpack_from("Q8xi", fcntl.ioctl(self.listener, SECCOMP_IOCTL_NOTIF_RECV, bytes(80)))
                 if not self.is_slow:
                     self.resume(call)
-                elif self.calls[number] == "io_submit" and is_from_event_loop(pid, third_argument):
-                    self.resume(call, errno.EAGAIN)  # The store then repeats it on another thread.
                 else:
                     report.counts[f"slow calls of {self.calls[number]}"] += 1
                     threading.Timer(FSYNC_SECONDS, self.resume, [call]).start()
 
-    def resume(self, call: int, error: int = 0) -> None:
+    def resume(self, call: int) -> None:
         with contextlib.suppress(FileNotFoundError):
-            fcntl.ioctl(self.listener, SECCOMP_IOCTL_NOTIF_SEND, struct.pack("QqiI", call, 0, -error, 0 if error else SECCOMP_USER_NOTIF_FLAG_CONTINUE))
-
-
-def is_from_event_loop(pid: int, requests: int) -> bool:
-    """Such a request has IOCB_FLAG_RESFD in the aio_flags of its struct iocb."""
-    with open(f"/proc/{pid}/mem", "rb") as memory:
-        first = int.from_bytes(os.pread(memory.fileno(), 8, requests), "little")
-        return bool(int.from_bytes(os.pread(memory.fileno(), 4, first + 56), "little") & 1)
+            fcntl.ioctl(self.listener, SECCOMP_IOCTL_NOTIF_SEND, struct.pack("QqiI", call, 0, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE))
 
 
 def limit_processor(host: hosts.Host) -> None:

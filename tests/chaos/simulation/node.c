@@ -217,8 +217,8 @@ static uint32_t draw_number(void *node)
     return (uint32_t)random_below(UINT32_MAX);
 }
 
-bool __wrap_consensus_use_system(struct consensus *c, uv_loop_t *loop, const char *dir,
-                                 struct transport *transport, struct error **err)
+bool __wrap_consensus_use_system(struct consensus *c, uv_loop_t *loop, struct transport *transport,
+                                 struct error **err)
 {
     struct node *n = node_current();
     struct consensus_environment e = {.data = n, .now_ms = read_clock, .random = draw_number};

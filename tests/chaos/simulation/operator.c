@@ -81,8 +81,21 @@ void operator_move_leader(struct node *n)
         node_submit(n, mem_dup(&op, sizeof(op)));
 }
 
+static void on_defragmented(struct server *s, struct op *op, enum kv_status status)
+{
+    trace("a defragmentation has ended with status %d", status);
+}
+
+static void defragment(struct server *s, struct op *op, enum kv_status status)
+{
+    op->done = on_defragmented;
+    if (status == KV_OK)
+        server_defragment(s, op);
+}
+
 void operator_defragment(struct node *n)
 {
+    struct op op = {.kind = OP_CALL, .done = defragment};
     if (n->run.serving)
-        server_defragment(n->run.server);
+        node_submit(n, mem_dup(&op, sizeof(op)));
 }

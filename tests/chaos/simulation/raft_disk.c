@@ -151,14 +151,14 @@ void raft_disk_close(struct node *n)
         store_next(d);
 }
 
-enum consensus_result __wrap_consensus_check_files(struct consensus *c, const char *dir, bool alone,
-                                                   int64_t committed, bool *mark_lost,
+enum consensus_result __wrap_consensus_check_files(struct consensus *c, const char *dir,
+                                                   struct consensus_files *files,
                                                    struct error **err)
 {
     struct node *n = node_current();
     struct libraft_stored stored =
         records_replay(&file_create_durable(n->host, RAFT_DIR "log")->data);
-    bool too_short = committed >= (int64_t)(stored.first + stored.n);
+    bool too_short = files->committed >= (int64_t)(stored.first + stored.n);
     libraft_stored_clear(&stored);
     if (!n->log_damaged && !too_short)
         return CONSENSUS_OK;

@@ -13,7 +13,8 @@ writes() { LIMIT=2 post "$1" kv/put "{\"key\":\"$(b64 other)\",\"value\":\"$(b64
 start_single() { STORE_CLUSTER=4 store_start 4; }
 save() { store_kill 4 && cp -r "$DIR/m4" "$DIR/$1"; }
 load() { rm -rf "$DIR/m4" "$DIR/m4.log" && cp -r "$DIR/$1" "$DIR/m4"; }
-overwrite() { dd if="$1" of="$raft/open-1" bs=512 seek="$2" count=1 conv=notrunc status=none; } # source, sector
+segment() { echo "$raft"/open-*; }
+overwrite() { dd if="$1" of="$(segment)" bs=512 seek="$2" count=1 conv=notrunc status=none; } # source, sector
 is_marked() { od -An -v -tu8 -w512 "$DIR/m$1/member/committed" | awk -v n="$2" '$1 >= n {found = 1} END {exit !found}'; } # member, index; a slot in each sector
 yes garbage | head -c 512 >"$DIR/garbage"
 
@@ -32,26 +33,26 @@ for source in /dev/zero "$DIR/garbage"; do
     cp "$DIR/long/member/committed" "$DIR/m4/member/" # as it was before that write
     start_single
     comes_to "starts with all earlier keys when a segment's first write is torn (${source##*/})" '^100$' keys 4
-    check_output "and logs what it discards" 'Discarding the end of the log.*open-1' cat "$DIR/m4.log"
+    check_output "and logs what it discards" 'Discarding the end of the log.*open-' cat "$DIR/m4.log"
     store_kill 4
 done
 for sector in 0 60; do
     load long
     overwrite /dev/zero $sector
-    sum=$(cksum <"$raft/open-1")
+    sum=$(cksum <"$(segment)")
     STORE_CLUSTER=4 store_command 4
-    check_fails "refuses to start when sector $sector of acknowledged writes is zeroed" 'open-1 is corrupted at byte.*restore a backup' \
+    check_fails "refuses to start when sector $sector of acknowledged writes is zeroed" 'open-[0-9]+ is corrupted at byte.*restore a backup' \
         timeout $((10 * PATIENCE)) "${STORE_COMMAND[@]}"
-    check_equal "and leaves the segment as it is" "$sum" "$(cksum <"$raft/open-1")"
+    check_equal "and leaves the segment as it is" "$sum" "$(cksum <"$(segment)")"
 done
 load long
-dd if=/dev/zero of="$raft/open-1" bs=512 seek=100 count=100 conv=notrunc status=none
+dd if=/dev/zero of="$(segment)" bs=512 seek=100 count=100 conv=notrunc status=none
 check_fails "refuses to start when the last acknowledged writes are zeroed" 'corrupted at byte.*restore a backup' \
     timeout $((10 * PATIENCE)) "${STORE_COMMAND[@]}"
 rm "$raft"/open-*
 check_fails "or when their segment is missing" 'the log ends at entry 1, but.*restore a backup' timeout $((10 * PATIENCE)) "${STORE_COMMAND[@]}"
 load long
-printf x | dd of="$raft/open-1" bs=1 seek="$(grep -abo vvvv "$raft/open-1" | tail -n 1 | cut -d: -f1)" conv=notrunc status=none
+printf x | dd of="$(segment)" bs=1 seek="$(grep -abo vvvv "$(segment)" | tail -n 1 | cut -d: -f1)" conv=notrunc status=none
 start_single
 comes_to "starts without the last write if only that is damaged" '^99$' keys 4
 check_output "and reports the loss" 'writes are lost although they were acknowledged' cat "$DIR/m4.log"

@@ -6,7 +6,6 @@ by itself, without being repaired by others, and have every write that was ackno
 """
 import base64
 import http.client
-import json
 import os
 import random
 import shutil
@@ -19,20 +18,12 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 import power_cut
 import waiting
+from store_member import PROGRAM, Failure, StoreMember, b64
 from waiting import PATIENCE
 
-PROGRAM = os.environ.get("BUILD", "build") + "/bin/etcd-lite"
 PORT = int(os.environ.get("TEST_PORT", 24400))
 WORK = Path(tempfile.mkdtemp(prefix="power-cuts."))
 running = []
-
-
-class Failure(Exception):
-    pass
-
-
-def b64(data):
-    return base64.b64encode(data).decode()
 
 
 def value_of(key, size):
@@ -46,45 +37,26 @@ def wait_for(what, condition):
         raise Failure(str(error)) from error
 
 
-class Member:
+class Member(StoreMember):
     def __init__(self, number, cluster=(1,), flags=()):
-        self.number, self.directory = number, WORK / f"m{number}"
+        super().__init__(WORK, ("127.0.0.1", PORT), number, cluster, flags)
         self.recording = None
-        self.identity = ["--name", f"m{number}", "--data-dir", str(self.directory),
-                         "--initial-advertise-peer-urls", f"http://127.0.0.1:{PORT + 20 + number}",
-                         "--initial-cluster", ",".join(f"m{n}=http://127.0.0.1:{PORT + 20 + n}" for n in cluster)]
-        self.flags = ["--listen-client-urls", f"http://127.0.0.1:{PORT + number}",
-                      "--listen-peer-urls", f"http://127.0.0.1:{PORT + 20 + number}", *flags]
 
     def recorder(self, name):
         self.recording = WORK / name
         return [power_cut.__file__, "record", self.recording, self.directory]
 
     def start(self, *flags, record=None):
-        with open(WORK / f"m{self.number}.log", "w") as log:
-            self.process = subprocess.Popen([*(self.recorder(record) if record else []), PROGRAM, *self.identity, *self.flags, *flags],
-                                            stderr=log)
+        self.log_file.unlink(missing_ok=True)
+        self.launch(self.recorder(record) if record else [], flags)
         running.append(self.process)
         return self
 
-    def stop(self, how=signal.SIGKILL):
-        self.process.send_signal(how)
-        self.process.wait()
-        running.remove(self.process)
-
-    def log(self):
-        return (WORK / f"m{self.number}.log").read_text()
-
     def post(self, path, timeout=10 * PATIENCE, **body):
-        if self.process.poll() is not None:
+        if not self.is_running():
             raise Failure(f"member {self.number} has exited:\n{self.log()}")
-        connection = http.client.HTTPConnection("127.0.0.1", PORT + self.number, timeout=timeout)
-        try:
-            connection.request("POST", "/v3/" + path, json.dumps(body))
-            response = connection.getresponse()
-            return json.load(response) if response.status == 200 else None
-        finally:
-            connection.close()
+        status, answer = self.request("/v3/" + path, body, timeout)
+        return answer if status == 200 else None
 
     def await_leader(self):
         wait_for("a leader", lambda: self.post("kv/range", key=b64(b"x")))

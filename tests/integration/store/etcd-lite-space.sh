@@ -48,19 +48,27 @@ fill
 check_output "until the log has no room" 'timed out|space exceeded' until_refused 4
 comes_to "then writes are refused for lack of space" 'database space exceeded' put 4
 check_output "reads continue" '"count":"1"' post 4 kv/range "{\"key\":\"$(b64 big)\",\"count_only\":true}"
+check_output "/health gives the reason" '"false".*DISK FULL' curl -s "$(client 4)/health"
+check_fails "etcdctl endpoint health fails" "unhealthy.*no space left" ctl 4 endpoint health
+check_fails "etcdctl defrag fails" "no space left" ctl 4 defrag
 fill
 post 4 maintenance/snapshot | jq -r .result.blob | base64 -d >"$DIR/full.db"
-check_output "and so do backups" '"keys":1,' "${STORE_COMMAND[0]}" inspect "$DIR/full.db"
+check_output "backups continue" '"keys":1,' "${STORE_COMMAND[0]}" inspect "$DIR/full.db"
 rm "$DIR/disk/filler"
 check "writes resume when there is room" eventually 20 writes 4
 check_equal "without a restart" 1 "$(grep -c 'Serving clients' "$DIR/m4.log")"
 store_stop 4
+rm -f "$DIR/disk/m4/member/reserve"
 fill
 : >"$DIR/m4.log"
 start 4 --data-dir "$DIR/disk/m4"
-comes_to "a start on a full disk waits" 'waiting for room' cat "$DIR/m4.log"
+comes_to "a member that starts on a full disk serves reads" '"count":"1"' post 4 kv/range "{\"key\":\"$(b64 big)\",\"count_only\":true}"
 rm "$DIR/disk/filler"
 check "and continues when there is room" eventually 20 writes 4
+
+mkdir "$DIR/disk/tiny" && mount -t tmpfs -o size=64k tiny "$DIR/disk/tiny"
+STORE_CLUSTER=5 store_command 5 --data-dir "$DIR/disk/tiny/m5"
+check_fails "a new cluster without room for its log does not start" 'No space left' timeout $((10 * PATIENCE)) "${STORE_COMMAND[@]}"
 
 comes_to "a number of revisions is retained" '^16$' compacted 1
 comes_to "or a duration" '^21$' compacted 2

@@ -65,7 +65,8 @@ uint64_t term_in_test(const struct server *s)
 
 static void setup(void)
 {
-    server = (struct server){.o = {.member_id = SELF, .initial_check = true}, .ready = true};
+    server =
+        (struct server){.o = {.member_id = SELF, .initial_check = true}, .passed_barrier = true};
     memset(others, 0, sizeof(others));
     leads = ended = repairs = false;
     alarm_for = -1;
@@ -138,6 +139,30 @@ START_TEST(does_not_end_for_a_damaged_member_that_answers_first)
     connect_to(THIRD);
     answer(THIRD, SAME);
     ck_assert(serves());
+}
+END_TEST
+
+START_TEST(compares_only_when_it_has_applied_all_that_is_committed)
+{
+    server.passed_barrier = false;
+    server.ready = true;
+    connect_to(SECOND);
+    ck_assert_uint_eq(others[SECOND].questions, 0);
+}
+END_TEST
+
+START_TEST(finds_that_it_lacks_a_revision_of_entries_that_it_has_applied)
+{
+    for (uint64_t member = SECOND; member <= THIRD; member++) {
+        connect_to(member);
+        const struct other *o = &others[member];
+        uint64_t same = store_hash_now(&server.state, (int64_t)o->revision);
+        uint64_t frame[] = {o->id, KV_OK,          same, o->revision, o->compact_revision,
+                            0,     o->revision + 1};
+        corruption_on_frame(server.corruption, member, 1, FRAME_HASH_ANSWER, (const uint8_t *)frame,
+                            sizeof(frame));
+    }
+    ck_assert(ended);
 }
 END_TEST
 
@@ -284,6 +309,8 @@ int main(void)
     tcase_add_test(t, asks_members_that_are_connected_later);
     tcase_add_test(t, does_not_end_for_a_damaged_member_that_answers_first);
     tcase_add_test(t, does_not_wait_for_more_than_a_majority);
+    tcase_add_test(t, compares_only_when_it_has_applied_all_that_is_committed);
+    tcase_add_test(t, finds_that_it_lacks_a_revision_of_entries_that_it_has_applied);
     tcase_add_test(t, does_not_wait_for_ever);
     tcase_add_test(t, asks_again_on_a_new_connection);
     tcase_add_test(t, catches_up_with_a_compaction_and_compares_then);

@@ -1,4 +1,4 @@
-/* What the store makes of its directory after a power cut, before libraft reads it. */
+/* What the store makes of its votes and its commit mark after a power cut. */
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +7,6 @@
 #include "common/base/mem.h"
 #include "etcd-lite/disk/commit_mark.h"
 #include "etcd-lite/base/data_dir.h"
-#include "etcd-lite/raft/log_files.h"
 #include "etcd-lite/raft/raft_metadata.h"
 #include "tests/unit/suite.h"
 
@@ -31,46 +30,6 @@ static void create(const char *name)
     ck_assert(data_dir_write(name, "x", 1, NULL));
 }
 
-static bool exists(const char *name)
-{
-    return access(name, F_OK) == 0;
-}
-
-static bool is_intact(int64_t committed)
-{
-    bool damaged = false;
-    bool ok =
-        log_files_check(".", &(struct log_expectation){.committed = committed}, &damaged, NULL);
-    ck_assert(ok != damaged);
-    return ok;
-}
-
-START_TEST(an_interrupted_truncation_is_completed)
-{
-    create("1-9");
-    create("10-14");
-    create("10-20");
-    create("21-30");
-    ck_assert(!is_intact(15));
-    ck_assert(exists("10-20"));
-    ck_assert(is_intact(14));
-    ck_assert(exists("1-9") && exists("10-14") && !exists("10-20") && !exists("21-30"));
-}
-END_TEST
-
-START_TEST(the_log_before_an_installed_snapshot_is_removed)
-{
-    create("1-9");
-    create("snapshot-2-50-123.meta");
-    ck_assert(is_intact(9));
-    ck_assert(exists("1-9"));
-    create("snapshot-2-50-123");
-    ck_assert(!is_intact(51));
-    ck_assert(is_intact(50));
-    ck_assert(!exists("1-9"));
-}
-END_TEST
-
 static void write_metadata(uint64_t version, uint64_t term, uint64_t vote)
 {
     uint64_t content[] = {1, version, term, vote};
@@ -88,9 +47,10 @@ static void assert_metadata(uint64_t version, uint64_t term, uint64_t vote)
 
 static bool are_votes_lost(void)
 {
-    bool lost;
-    ck_assert(raft_metadata_repair(".", SELF, &lost, NULL));
-    return lost;
+    struct raft_metadata m;
+    ck_assert(raft_metadata_load(".", SELF, &m, NULL));
+    ck_assert(!m.unsaved || raft_metadata_save(".", &m, NULL));
+    return m.lost;
 }
 
 START_TEST(a_lost_vote_cannot_be_cast_again)
@@ -102,11 +62,12 @@ START_TEST(a_lost_vote_cannot_be_cast_again)
     create("metadata1");
     ck_assert(!are_votes_lost());
     assert_metadata(7, 3, 42);
+    assert_metadata(8, 3, 42);
     write_metadata(8, 4, 0);
     unlink("metadata1");
     ck_assert(!are_votes_lost());
     assert_metadata(9, 4, SELF);
-    write_metadata(9, 2, 0);
+    write_metadata(11, 2, 0);
     ck_assert(are_votes_lost());
 }
 END_TEST
@@ -140,8 +101,6 @@ int main(void)
     TCase *t = tcase_create("power cuts");
     tcase_set_timeout(t, 60);
     tcase_add_checked_fixture(t, enter_directory, remove_directory);
-    tcase_add_test(t, an_interrupted_truncation_is_completed);
-    tcase_add_test(t, the_log_before_an_installed_snapshot_is_removed);
     tcase_add_test(t, a_lost_vote_cannot_be_cast_again);
     tcase_add_test(t, the_commit_mark_survives_one_torn_slot);
     suite_add_tcase(s, t);

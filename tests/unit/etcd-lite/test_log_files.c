@@ -2,7 +2,7 @@
 #include <check.h>
 #include <string.h>
 #include "common/base/buf.h"
-#include "etcd-lite/raft/log_files.h"
+#include "etcd-lite/raft/segment.h"
 #include "tests/unit/suite.h"
 
 #define SEGMENT 65536

@@ -1,5 +1,6 @@
 /* The state saved bit by bit, loaded whole or by what a copy lacks. */
 #include "etcd-lite/disk/hash.h"
+#include "etcd-lite/base/data_dir.h"
 #include "etcd-lite/disk/snapshot.h"
 #include "snapshot_test.h"
 #include "common/base/mem.h"
@@ -399,6 +400,7 @@ START_TEST(sweeping)
     snprintf(path, sizeof(path), "%s/snapshot-1-2-3", raft);
     ck_assert(buf_write_file_atomic(path, b.data, b.len, 0600, NULL));
     buf_free(&b);
+    touch("raft/snapshot-1-2-3.meta");
     touch("old.base");
     touch("half.changes.tmp");
     touch("now.base.tmp");
@@ -409,8 +411,11 @@ START_TEST(sweeping)
     ck_assert(exists("0.changes") && exists("now.base.tmp"));
     ck_assert(!exists("old.base") && !exists("half.changes.tmp"));
     snapshot_list_clear(&keep);
-    ck_assert_int_eq(unlink(path), 0);
-    ck_assert_int_eq(rmdir(raft), 0);
+    /* A list that cannot be read may name any file. */
+    ck_assert(unlink(path) == 0 && mkdir(path, 0700) == 0);
+    snapshot_files_sweep(dir, raft, &keep);
+    ck_assert(exists("0.changes"));
+    ck_assert(data_dir_remove(raft, NULL));
 }
 END_TEST
 

@@ -61,8 +61,10 @@ START_TEST(a_malformed_command_stops_the_member_without_a_repair)
     state_init(&server.state, test_now_ms);
     cleanup_buf struct buf entry = {0};
     entry_begin(&entry, (struct entry_origin){1, 1});
-    entry_add(&entry, 1, "\x0a\x7f", 2); /* a field that is longer than the command */
-    entry_add(&entry, 2, "", 0);
+    /* A field that is longer than the command, and one of a newer release; first or last. */
+    entry_add(&entry, 1, _i % 2 ? "\x0a\x7f" : "\x7a\x00", 2);
+    if (_i >= 2)
+        entry_add(&entry, 2, "\x3a\x00", 2);
     entry_finish(&entry);
     repairs = false;
     ck_assert(!on_apply(&server, entry.data, entry.len));
@@ -87,7 +89,7 @@ int main(void)
     TCase *t = tcase_create("all");
     tcase_add_test(t, a_damaged_entry_starts_a_repair);
     tcase_add_test(t, an_entry_of_a_newer_release_is_not_damage);
-    tcase_add_test(t, a_malformed_command_stops_the_member_without_a_repair);
+    tcase_add_loop_test(t, a_malformed_command_stops_the_member_without_a_repair, 0, 4);
     tcase_add_loop_test(t, no_repair_starts_if_it_is_turned_off_or_the_member_is_ending, 0, 3);
     suite_add_tcase(s, t);
     return suite_run(s);

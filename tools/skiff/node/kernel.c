@@ -14,9 +14,7 @@ static unsigned uses_of(const struct machine *machine)
 {
     const char *backend = settings_text(machine->settings, "networking.backend");
     bool has_pod_network = machine_runs_pods(machine) && machine_has_pod_network(machine);
-    unsigned uses = machine_runs_store(machine) ? KERNEL_FOR_STORE : 0;
-    if (machine_runs_pods(machine))
-        uses |= KERNEL_FOR_CONTAINERS;
+    unsigned uses = machine_runs_pods(machine) ? KERNEL_FOR_CONTAINERS : 0;
     if (machine_runs_proxy(machine) || has_pod_network)
         uses |= KERNEL_FOR_SERVICES;
     if ((uses & KERNEL_FOR_SERVICES) &&

@@ -1,17 +1,12 @@
-/* For LD_PRELOAD: while the file $STALL_FILE exists, asynchronous writes behave as on a frozen file
+/* For LD_PRELOAD: while the file $STALL_FILE exists, the log's writes behave as on a frozen file
  * system. Really freezing one would leave unkillable processes behind if the test were killed.
  * While $SLOW_FILE exists, they and every fsync take 500 ms. */
-#include <dlfcn.h>
-#include <errno.h>
-#include <linux/aio_abi.h>
-#include <stdarg.h>
-#include <stdatomic.h>
+#include <fcntl.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
-
-typedef long syscall_fn(long number, ...);
 
 static bool file_exists(const char *variable)
 {
@@ -36,25 +31,13 @@ __attribute__((visibility("default"))) int fdatasync(int fildes)
     return fsync(fildes);
 }
 
-__attribute__((visibility("default"))) long syscall(long number, ...)
+__attribute__((visibility("default"))) ssize_t pwritev(int fd, const struct iovec *iovec, int count,
+                                                       off_t offset)
 {
-    void *a[6];
-    va_list arguments;
-    va_start(arguments, number);
-    for (int i = 0; i < 6; i++)
-        a[i] = va_arg(arguments, void *);
-    va_end(arguments);
-    static atomic_bool probed; /* the first write is a probe of libraft's, which must not fail */
-    if (number == SYS_io_submit && atomic_exchange(&probed, true) &&
-        (file_exists("STALL_FILE") || file_exists("SLOW_FILE"))) {
-        if ((*(struct iocb **)a[2])->aio_rw_flags & RWF_NOWAIT) {
-            errno = EAGAIN;
-            return -1;
-        }
+    if (fcntl(fd, F_GETFL) & O_DSYNC) {
         delay_flush();
         while (file_exists("STALL_FILE"))
             usleep(10000);
     }
-    syscall_fn *real = (syscall_fn *)dlsym(RTLD_NEXT, "syscall");
-    return real(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+    return syscall(SYS_pwritev, fd, iovec, count, offset, 0);
 }
