@@ -31,6 +31,12 @@ comes_to "although the store cannot make a snapshot" 'Cannot make a backup.*No s
 free_named_disk() { on one rm "$(advised '(?<=the disk of )\S+')/../films"; }
 cured one store-disk-full free_named_disk
 
+snapshots=$data/member/snap
+must "the store's snapshots become read-only" store_namespace mount --bind -o ro $snapshots $snapshots
+head -c 700000 /dev/urandom >"$MACHINES/one/root/random"
+for name in 1 2; do must "a large write" k create secret generic "random-$name" --from-file /root/random; done
+cured one member-cannot-write store_namespace umount $snapshots
+
 signal one STOP etcd-lite
 cured one store-unresponsive follow one journalctl systemctl
 
@@ -83,6 +89,12 @@ must "a third one joins" join_cluster three --control-plane
 block three prerouting 'tcp dport 2380' && block three prerouting 'tcp sport 2380'
 allow_named_port() { port=$(advised '(?<=TCP port )\d+') && allow three "tcp dport $port" && allow three "tcp sport $port"; }
 cured three member-cut-off allow_named_port
+
+must "a member stops, and cannot store snapshots" on three sh -c "systemctl stop skiff-etcd-lite && chmod 500 $snapshots"
+overwrite_secret() { for _ in {1..30}; do k annotate --overwrite secret large "n=$RANDOM" || return; done; }
+must "the others write more than their log keeps" both k create secret generic large --from-file /root/random -- overwrite_secret
+must "it starts again" on three systemctl start skiff-etcd-lite
+cured one member-behind on three chmod 700 $snapshots
 
 cut_power three
 must "it is lost" eventually 20 declare_lost three

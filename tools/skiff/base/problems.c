@@ -77,6 +77,11 @@ const struct problem problem_table[PROBLEM_COUNT] = {
     [PROBLEM_STORE_DISK_FULL] = {"store-disk-full", "store", .text =
         "the disk of {1} is full, and the store refuses writes once its reserve is used up; free "
         "some space there", .is_cause = true},
+    [PROBLEM_MEMBER_CANNOT_WRITE] = {"member-cannot-write", "store", .text =
+        "the store on {1} cannot write, because its disk is full or failing; free some space there, "
+        "or check the disk. It continues by itself afterwards"},
+    [PROBLEM_MEMBER_BEHIND] = {"member-behind", "store", .text =
+        "the store on {1} is far behind the leader; if this lasts, check its disk and its network"},
     [PROBLEM_STORE_OVER_QUOTA] = {"store-over-quota", "store", .text =
         "the store has exceeded its quota, and refuses new data (alarm NOSPACE); delete objects, "
         "or raise quota-backend-bytes in etcd.local.extraArgs and run `skiff upgrade`",

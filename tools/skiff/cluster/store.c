@@ -86,6 +86,8 @@ static cJSON *call(const struct machine *machine, const char *url, const char *p
     const char *reason = json_str_or(answer, "reason", "");
     error_setf(err, "the store at %s: %s", url,
                json_str_or(answer, "message", *reason ? reason : "it has no leader"));
+    if (err)
+        error_set_reason(*err, reason);
     cJSON_Delete(answer);
     return NULL;
 }

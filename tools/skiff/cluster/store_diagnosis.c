@@ -98,6 +98,13 @@ static void explain_failure(const struct machine *machine, const char *url, cons
         problem_set(err, PROBLEM_NO_QUORUM, ARGV(failure, port));
 }
 
+bool store_check_keeps_up(const struct error *health, const char *name, struct error **err)
+{
+    if (error_is(health, "DISK FULL") || error_is(health, "DISK FAILURE"))
+        return problem_set(err, PROBLEM_MEMBER_CANNOT_WRITE, ARGV(name));
+    return !error_is(health, "RAFT BEHIND") || problem_set(err, PROBLEM_MEMBER_BEHIND, ARGV(name));
+}
+
 enum store_condition store_diagnose(const struct machine *machine, const char *url,
                                     struct error **err)
 {
@@ -108,7 +115,8 @@ enum store_condition store_diagnose(const struct machine *machine, const char *u
     cleanup_error struct error *failure = NULL;
     if (store_is_healthy(machine, url, &failure))
         return STORE_WORKS;
-    if (is_local && !check_not_damaged(machine, err))
+    if (is_local && !(store_check_keeps_up(failure, machine_name(machine), err) &&
+                      check_not_damaged(machine, err)))
         return STORE_HAS_PROBLEM;
     if (is_local && !services_pid(machine, "etcd-lite"))
         return STORE_IS_STOPPED;

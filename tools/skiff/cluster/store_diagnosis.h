@@ -13,3 +13,5 @@ enum store_condition store_diagnose(const struct machine *machine, const char *u
                                     struct error **err);
 /* Fails if the local member has learned that it was removed. It only reads a file. */
 bool store_check_not_removed(const struct machine *machine, struct error **err);
+/* Fails if the error from store_is_healthy() says that the member cannot write or is far behind. */
+bool store_check_keeps_up(const struct error *health, const char *name, struct error **err);

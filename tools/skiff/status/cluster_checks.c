@@ -44,8 +44,11 @@ static void check_members(struct report *report, const char *url)
         int port;
         cleanup_free char *address = network_split_port(store_member_peer_url(member), &port);
         const char *name = json_str_or(member, "name", address ? address : "");
-        if (store_is_healthy(machine, store_member_url(member), NULL))
+        cleanup_error struct error *health = NULL, *problem = NULL;
+        if (store_is_healthy(machine, store_member_url(member), &health))
             name_list_add(&up, name);
+        else if (!store_check_keeps_up(health, name, &problem))
+            report_error(report, problem, PROBLEM_MEMBER_DOWN);
         else
             report_problem(report, is_local ? PROBLEM_MEMBER_DOWN : PROBLEM_ETCD_MEMBER_DOWN,
                            ARGV(name));
