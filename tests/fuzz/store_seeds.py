@@ -57,3 +57,14 @@ def commands() -> Iterator[bytes]:
     for number in range(1, 16):
         for body in (put, numbers, b"\x08\1", *transactions):
             yield b"".join(bytes([len(command)]) + command for command in (field(1, put), field(number, body)))
+
+
+def requests() -> Iterator[bytes]:
+    """For etcd-lite_request.c: a lease, a key that has it, and then one more request."""
+    put, lease = field(1, b"a") + field(2, b"b") + b"\x18\1", b"\x08\1\x10\1"
+    operations = [field(kind, put if kind < 4 else field(2, field(2, put))) for kind in range(1, 5)]
+    last = [(kind, body) for kind in range(7) for body in (put, lease)]
+    last += [(2, field(1, field(3, b"a")) + field(2, one) + field(3, other)) for one in operations for other in operations]
+    last += [(2, field(2, field(1, field(1, b"a")) + field(2, b""))), (0x82, b'{"success":[{"request_put":{"key":"YQ==","lease":1}}]}')]
+    for request in last:
+        yield b"".join(bytes([kind, len(body)]) + body for kind, body in ((4, lease), (0, put), request))
