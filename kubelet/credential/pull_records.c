@@ -15,6 +15,7 @@
 #include "common/program/features.h"
 #include "common/tls/sha256.h"
 #include "common/cri-client/rpc_message.h"
+#include "common/linux/file_fault.h"
 
 #define ANY_POD          "*"
 #define DEFAULT_POLICY   "NeverVerifyPreloadedImages"
@@ -75,7 +76,7 @@ struct pull_records *pull_records_load(const char *root_dir, const struct pull_p
     cleanup_json cJSON *saved =
         buf_read_file(&text, r->path, NULL) ? json_parse(buf_str(&text), text.len, NULL) : NULL;
     r->all = cJSON_IsObject(saved) ? json_dup(saved) : cJSON_CreateObject();
-    if (!cJSON_IsObject(saved) && access(r->path, F_OK) == 0) {
+    if (!cJSON_IsObject(saved) && file_may_exist(r->path)) {
         log_error("Cannot read the records of image pulls; pods must pull their images again",
                   "path", r->path);
         json_set_bool(r->all, "incomplete", true);

@@ -9,6 +9,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/quantity.h"
+#include "common/linux/file_fault.h"
 
 struct allocations {
     struct allocations_options options;
@@ -22,24 +23,40 @@ static char *record_path(const struct allocations *all, const char *pod_uid)
     return mem_printf("%s/pods/%s/allocations.json", all->options.root_dir, pod_uid);
 }
 
-struct allocations *allocations_new(const struct allocations_options *o)
+/* A record that cannot be read is not missing: its devices and CPUs would be given out twice. */
+static bool read_records(struct allocations *all, struct error **err)
+{
+    cleanup_free char *pods = mem_printf("%s/pods", all->options.root_dir);
+    struct dirent **entries = NULL;
+    int count = scandir(pods, &entries, NULL, NULL), code = count < 0 ? errno : 0;
+    for (int i = 0; i < count; free(entries[i++])) {
+        cleanup_free char *path = record_path(all, entries[i]->d_name);
+        cleanup_buf struct buf text = {0};
+        cleanup_error struct error *failure = NULL;
+        cJSON *record = buf_read_file(&text, path, &failure)
+                            ? json_parse(buf_str(&text), text.len, NULL)
+                            : NULL;
+        if (record)
+            json_map_set(all->records, entries[i]->d_name, record);
+        else if (failure && file_error_is_fault(failure->errno_value))
+            code = failure->errno_value;
+    }
+    free(entries);
+    if (file_error_is_fault(code))
+        error_set_errno(err, code, "read the pods' allocations in %s", pods);
+    return !file_error_is_fault(code);
+}
+
+struct allocations *allocations_new(const struct allocations_options *o, struct error **err)
 {
     struct allocations *all = mem_alloc(sizeof *all);
     *all = (struct allocations){*o, PTHREAD_MUTEX_INITIALIZER, PTHREAD_MUTEX_INITIALIZER,
                                 cJSON_CreateObject()};
-    cleanup_free char *pods = mem_printf("%s/pods", o->root_dir);
-    DIR *dir = opendir(pods);
-    for (const struct dirent *e; dir && (e = readdir(dir));) {
-        cleanup_free char *path = record_path(all, e->d_name);
-        cleanup_buf struct buf text = {0};
-        cJSON *record =
-            buf_read_file(&text, path, NULL) ? json_parse(buf_str(&text), text.len, NULL) : NULL;
-        if (record)
-            json_map_set(all->records, e->d_name, record);
-    }
-    if (dir)
-        closedir(dir);
-    return all;
+    if (read_records(all, err))
+        return all;
+    cJSON_Delete(all->records);
+    free(all);
+    return NULL;
 }
 
 cJSON *allocations_of(struct allocations *all, const char *pod_uid)

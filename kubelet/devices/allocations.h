@@ -18,7 +18,7 @@ struct allocations_options {
     void *userdata;
 };
 /* Reads the records of the pods on this node. What the options point to must last. */
-struct allocations *allocations_new(const struct allocations_options *o);
+struct allocations *allocations_new(const struct allocations_options *o, struct error **err);
 
 /* Before a pod's sandbox is made: gives its containers what they ask for, or checks that what they
  * already have is usable. It may succeed later if it fails. */

@@ -129,7 +129,9 @@ bool resource_managers_start(struct kubelet *k, const struct resource_manager_fl
             return false;
         o.topology = &topology;
     }
-    k->allocations = allocations_new(&o);
+    k->allocations = allocations_new(&o, err);
+    if (!k->allocations)
+        return false;
     if (o.topology)
         pool_run_after(k->pool, 1000, reconcile_cpus, k);
     return device_plugins_start(k->device_plugins, err);

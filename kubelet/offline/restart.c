@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "common/client/offline.h"
 #include "common/linux/durable.h"
+#include "common/linux/file_fault.h"
 #include "common/linux/remove_tree.h"
 #include "common/network/local_ingress.h"
 #include "common/network/local_pods.h"
@@ -46,7 +47,7 @@ static bool choose_saved_object(const char *resource, cJSON *object, const cJSON
 static void delete_saved_state(const char *directory)
 {
     cleanup_error struct error *failure = NULL;
-    if (access(directory, F_OK) != 0)
+    if (!file_may_exist(directory))
         return;
     unlink(LOCAL_PODS_FILE);
     if (remove_tree(directory, &failure) && durable_sync_name(directory, &failure))

@@ -8,6 +8,7 @@
 #include "common/base/timefmt.h"
 #include "common/linux/remove_tree.h"
 #include "common/base/saturate.h"
+#include "common/linux/file_fault.h"
 #include "common/pod/admission.h"
 #include "kubelet/credential/token.h"
 #include "kubelet/metrics.h"
@@ -481,7 +482,7 @@ void pods_collect_garbage(struct kubelet *k)
     d = opendir("/var/log/containers");
     for (struct dirent *e; d && (e = readdir(d));) {
         cleanup_free char *link = mem_printf("/var/log/containers/%s", e->d_name);
-        if (e->d_type == DT_LNK && access(link, F_OK) != 0)
+        if (e->d_type == DT_LNK && !file_may_exist(link))
             unlink(link);
     }
     if (d)

@@ -14,6 +14,7 @@
 #include "common/linux/id_map.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/linux/file_fault.h"
 
 #define OWNER "kubelet" /* the user whose subordinate IDs are for pods */
 
@@ -50,7 +51,7 @@ static bool read_subordinate_ids(const char *dir, const char *name, struct id_ra
 {
     cleanup_free char *path = mem_printf("%s/%s", dir, name);
     cleanup_buf struct buf text = {0};
-    if (access(path, F_OK) == 0 && !buf_read_file(&text, path, err))
+    if (file_may_exist(path) && !buf_read_file(&text, path, err))
         return false;
     char *rest = text.data;
     for (char *line; (line = strsep(&rest, "\n"));) {
@@ -102,7 +103,7 @@ static bool read_record(const char *path, struct id_range *range, struct error *
 {
     *range = (struct id_range){0};
     cleanup_buf struct buf text = {0};
-    if (!buf_read_file(&text, path, NULL) && access(path, F_OK) != 0)
+    if (!buf_read_file(&text, path, NULL) && !file_may_exist(path))
         return true;
     cleanup_json cJSON *record = json_parse(buf_str(&text), text.len, NULL);
     const cJSON *users = json_get(record, "uidMappings"), *mapping = cJSON_GetArrayItem(users, 0);

@@ -14,6 +14,7 @@
 #include "common/client/offline.h"
 #include "common/json/json.h"
 #include "common/linux/durable.h"
+#include "common/linux/file_fault.h"
 #include "common/linux/remove_tree.h"
 #include "kubelet/files/volume_dirs.h"
 #include "kubelet/volume/local.h"
@@ -53,7 +54,7 @@ bool local_path_create(const struct pod_volume *v, const char *path, struct erro
         return true;
     /* The pod's own mount point shows an earlier use even before the API knows of it. */
     if (errno != ENOENT || json_bool(v->resolved, VOLUME_CREATED, false) ||
-        access(v->dir, F_OK) == 0) {
+        file_may_exist(v->dir)) {
         error_setf(err,
                    VOLUME_DATA_MISSING
                    ": %s is missing. Mount its disk or restore it; to start with an empty "

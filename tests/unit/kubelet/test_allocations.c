@@ -26,8 +26,10 @@ START_TEST(a_pod_waits_for_the_plugin_of_its_devices)
     ck_assert(make_directories(directory, 0700, NULL) &&
               buf_write_file_atomic(path, record, strlen(record), 0600, NULL));
     static struct allocations *volatile all; /* lasts as long as the process */
-    all = allocations_new(&(struct allocations_options){
-        .root_dir = root, .plugins = device_plugins_new(root, ignore_change, NULL)});
+    all = allocations_new(
+        &(struct allocations_options){.root_dir = root,
+                                      .plugins = device_plugins_new(root, ignore_change, NULL)},
+        NULL);
     cleanup_json cJSON *pod = cJSON_Parse("{\"metadata\":{\"uid\":\"u\"}}");
     cleanup_error struct error *err = NULL;
     ck_assert_int_eq(allocations_ensure(all, pod, &err), !missing);

@@ -6,6 +6,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "tools/skiff/base/console.h"
+#include "tools/skiff/base/files.h"
 #include "tools/skiff/commands/aftermath.h"
 #include "tools/skiff/commands/change.h"
 #include "tools/skiff/commands/restart.h"
@@ -132,7 +133,8 @@ static bool run(const struct invocation *invocation, struct error **err)
     if (!change_begin(&change, err) || !check_programs(&change, err))
         return false;
     if (!machine_prepare(&wanted, NULL, NULL, err) || !transition_check(&wanted, err) ||
-        !validation_check_flags(&wanted, uses_rollback(&wanted), err)) {
+        !validation_check_flags(&wanted, uses_rollback(&wanted), err) ||
+        !files_check_readings(err)) {
         error_wrap(err, "nothing was changed");
         return false;
     }
@@ -141,8 +143,9 @@ static bool run(const struct invocation *invocation, struct error **err)
     cleanup_free char *pod_restart = change_describe_pod_restart(&wanted);
     if (pod_restart && !change_announce(invocation, pod_restart, err))
         return false;
-    return invocation_has(invocation, "dry-run") ? show_dry_run(&wanted, err)
-                                                 : apply(&change, &wanted, restarts, err);
+    return invocation_has(invocation, "dry-run")
+               ? show_dry_run(&wanted, err)
+               : apply(&change, &wanted, restarts, err) && files_check_readings(err);
 }
 
 const struct command command_upgrade = {

@@ -127,7 +127,7 @@ static char *choose_path(const struct search *search)
     if (search->options->path)
         return mem_strdup(search->options->path);
     char *path = mem_printf("faults-%" PRId64 ".yaml", search->best.seed);
-    for (int number = 2; file_exists(path); number++) {
+    for (int number = 2; access(path, F_OK) == 0; number++) {
         free(path);
         path = mem_printf("faults-%" PRId64 "-%d.yaml", search->best.seed, number);
     }
