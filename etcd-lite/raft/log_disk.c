@@ -37,6 +37,7 @@ struct log_disk {
     atomic_bool has_spare; /* set by the helper too */
 
     /* The loop's. */
+    bool started;
     uint64_t next_index; /* when all requests are done */
     struct stored_snapshot snapshot;
     struct raft_metadata metadata;
@@ -287,7 +288,7 @@ void log_disk_get_snapshot(struct log_disk *d, struct raft_io_snapshot_get *requ
 static void update_hold(struct log_disk *d)
 {
     /* A term must be on disk before any entry of that term. */
-    disk_queue_hold(d->writer, d->metadata.unsaved || d->hold_code);
+    disk_queue_hold(d->writer, !d->started || d->metadata.unsaved || d->hold_code);
 }
 
 static void save_vote(uv_timer_t *timer)
@@ -355,13 +356,20 @@ struct log_disk *log_disk_new(uv_loop_t *loop, const char *dir, struct loaded_lo
     uv_async_init(loop, &d->wake, complete_jobs);
     uv_timer_init(loop, &d->vote_timer);
     d->wake.data = d->vote_timer.data = d;
-    data_dir_sync(dir,
-                  NULL); /* what a killed process has renamed; a write would report a failure */
+    /* For what a killed process has renamed. If it fails, the first write reports that. */
+    data_dir_sync(dir, NULL);
+    update_hold(d);
     for (size_t i = 0; i < log->n_steps; i++)
         add_step(d, d->writer, log->steps[i]);
     if (d->metadata.unsaved)
         save_vote(&d->vote_timer);
     return d;
+}
+
+void log_disk_start(struct log_disk *d)
+{
+    d->started = true;
+    update_hold(d);
 }
 
 static void on_handle_closed(uv_handle_t *handle)

@@ -211,6 +211,7 @@ static int io_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, ra
     (void)recv; /* see raft_receive.h */
     struct system *s = consensus_of(io)->system;
     s->tick = tick;
+    log_disk_start(consensus_of(io)->disk);
     uv_timer_start(&s->timer, on_timer, msecs, msecs);
     uv_prepare_start(&s->prepare, on_prepare);
     uv_check_start(&s->check, on_check);

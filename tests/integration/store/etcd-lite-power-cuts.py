@@ -206,6 +206,10 @@ def follower(rng):
     return leader, finish_recording(leader), with_others(leader, others, [], "--auto-repair=false")
 
 
+def segments_in(directory):
+    return {path.name: path.read_bytes() for path in directory.glob("member/raft/*-[0-9]*")}
+
+
 def repair(rng):
     """a repair from the other members"""
     member, *others = three_members()
@@ -213,7 +217,10 @@ def repair(rng):
     member.stop()
     for path in member.directory.glob("member/snap/*"):
         path.write_bytes(b"damaged")
+    log = segments_in(member.directory)
     member.start(record="repair").await_leader()
+    if segments_in(member.directory / "damaged") != log:
+        raise Failure("the start has changed the log of the damaged data")
     workload(member, rng, "b", 5)
     return member, finish_recording(member), with_others(member, others, [])
 
