@@ -21,7 +21,7 @@
 #   make clean         Remove build/
 # Long tests, described in tests/README.md
 #   make conformance | chaos | fuzz | churn | coverage | test-sanitizers
-#   make test-kind | test-vm | test-debian | test-ipv6 | test-upgrade | test-release
+#   make test-kind | test-vm | test-debian | test-ipv6 | test-upgrade | test-release | test-failing-calls
 SHELL := /bin/bash
 # Trying the built-in rules on thousands of headers would add a second to every call.
 MAKEFLAGS += --no-builtin-rules
@@ -76,7 +76,7 @@ CHAOS_SECONDS ?= 1800
 chaos:
 	@tests/chaos/run $(CHAOS_SECONDS) $(SEED)
 
-.PHONY: help up down package archive node-image demo-image envtest release install uninstall suites test test-all test-release test-kind test-vm test-debian test-ipv6 test-upgrade bench conformance clean format
+.PHONY: help up down package archive node-image demo-image envtest release install uninstall suites test test-all test-release test-kind test-vm test-debian test-ipv6 test-upgrade test-failing-calls bench conformance clean format
 help:
 	@sed -n '/^#/!q; s/^# \{0,1\}//p' Makefile
 up:
@@ -119,6 +119,8 @@ test-kind:
 	@tests/platform/kind/run
 test-release:
 	@tests/integration/install/release/run
+test-failing-calls:
+	@tests/chaos/failing-calls $(STRIDE)
 test-upgrade:
 	@tests/e2e/upgrade/run $(FROM)
 test-vm:

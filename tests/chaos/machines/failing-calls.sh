@@ -2,9 +2,6 @@
 # failing-calls.sh [PART [STRIDE [OFFSET]]]: system calls on the files of `skiff backup`, `skiff upgrade` or the kubelet fail, once and
 # from then on. PART is backup, upgrade or kubelet. Every STRIDE-th call is tried, and ERRORS selects errors (tests/tools/fail-calls.c).
 # With BY_FILE=1, each kind of call on each file fails instead, the first time and every time, while all others succeed.
-# suite: name=backup-failing-calls tier=long seconds=600 needs=machines covers=tools/skiff arguments=backup
-# suite: name=upgrade-failing-calls tier=long seconds=3600 needs=machines covers=tools/skiff arguments=upgrade
-# suite: name=kubelet-failing-calls tier=long seconds=3600 needs=machines covers=kubelet arguments=kubelet
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

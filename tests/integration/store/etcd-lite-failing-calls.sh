@@ -1,7 +1,6 @@
 #!/bin/bash
 # etcd-lite-failing-calls.sh [OPTION...]: system calls on a member's data directory fail; see etcd-lite-failing-calls.py.
 # suite: tier=ci seconds=14 covers=etcd-lite arguments=--sample=16
-# suite: name=store-failing-calls tier=long seconds=1500 arguments=--jobs=8
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/fail-calls.sh
