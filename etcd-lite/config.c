@@ -154,7 +154,6 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
                          .max_txn_ops = TXN_DEFAULT_MAX_OPS,
                          .log_level = mem_strdup("info"),
                          .compress_from_bytes = 64 << 20,
-                         .initial_check = true,
                          .compact_check = true,
                          .auto_repair = true,
                          .compact_check_ms = 60000,

@@ -118,6 +118,7 @@ struct consensus_files {
     /* Results. A disk that lies about flushes tears the last write although it was acknowledged. A
      * member that is alone has no other copy, so it reports that and continues. */
     bool mark_lost;
+    bool unverified; /* an earlier release may have appended after a failed truncation */
 };
 /* Reads the log's directory, and tells an interrupted write from damage. Call it first. */
 enum consensus_result consensus_check_files(struct consensus *c, const char *dir,

@@ -70,6 +70,7 @@ static bool read_files(struct loading *l, struct error **err)
         s->file = f;
         if (!read_segment(l->dir, s, err))
             return false;
+        l->files->unverified |= f->kind == LOG_OPEN && s->scan.entries && !s->first;
     }
     if (!snapshot)
         return true;

@@ -21,8 +21,7 @@
 
 #define CORRUPT_ADVICE                                                                             \
     "replace this member by a fresh one (etcdctl member remove, member add); if it is the others " \
-    "that are damaged, stop them and start this one with "                                         \
-    "--experimental-initial-corrupt-check=false"
+    "that are damaged, stop them and start this one without --experimental-initial-corrupt-check"
 
 struct job {
     struct job *next;
@@ -462,7 +461,7 @@ void corruption_work(struct corruption *c)
     if (!c->initial_over && c->mode == MODE_NONE && s->passed_barrier)
         start_initial_comparison(c, server_now_ms());
     if (c->initial_over && !atomic_load(&s->initial_check_over))
-        server_note_initial_check(s);
+        health_note_checked(s);
 }
 
 void corruption_tick(struct corruption *c, int64_t now)

@@ -3,7 +3,7 @@
  * which members are damaged.
  *  - The leader compares after compactions (--experimental-compact-hash-check-time), and every
  *    --experimental-corrupt-check-time; a difference raises the alarm CORRUPT.
- *  - A member that starts (--experimental-initial-corrupt-check) compares before it serves
+ *  - A member that starts with --experimental-initial-corrupt-check compares before it serves
  *    clients, if need be after it has caught up with their compaction; one that is damaged is
  *    repaired, or ends.
  * All on the raft thread, but for the sums. */

@@ -6,12 +6,15 @@
 #include <errno.h>
 #include <sys/param.h>
 #include "common/base/mem.h"
+#include "common/linux/file_fault.h"
+#include "etcd-lite/base/data_dir.h"
 #include "etcd-lite/server/raft_snapshot.h"
 #include "etcd-lite/server/server_internal.h"
 
 #define BARRIER_MS       2000 /* between two */
 #define BARRIER_RETRY_MS 100
 #define BEHIND_MS        5000 /* at least four election timeouts */
+#define UNVERIFIED_FILE  "member/unverified"
 
 enum kv_status health_of_disk(int failure)
 {
@@ -81,6 +84,25 @@ void health_work(struct server *s)
     if (r.leader)
         atomic_store(&s->met_leader, true);
     atomic_store(&s->trouble, find_trouble(s, &r));
+}
+
+void health_require_check(struct server *s, bool unverified)
+{
+    cleanup_free char *path = mem_printf("%s/" UNVERIFIED_FILE, s->o.data_dir);
+    if (unverified)
+        data_dir_write(path, "", 0, NULL); /* a full disk must not prevent the start */
+    else if (!file_may_exist(path))
+        return;
+    s->unverified = s->o.initial_check = true;
+    atomic_store(&s->initial_check_over, false);
+}
+
+void health_note_checked(struct server *s)
+{
+    cleanup_free char *path = mem_printf("%s/" UNVERIFIED_FILE, s->o.data_dir);
+    if (s->unverified)
+        data_dir_remove(path, NULL);
+    server_note_initial_check(s);
 }
 
 bool server_is_checked(const struct server *s)

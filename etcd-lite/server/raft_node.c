@@ -359,6 +359,8 @@ static bool check_files(struct server *s, const char *dir, struct error **err)
         files.committed = commit_mark_read(s->o.data_dir);
         result = consensus_check_files(s->raft, dir, &files, &e);
     }
+    if (result == CONSENSUS_OK && !files.alone)
+        health_require_check(s, files.unverified);
     cleanup_free char *mark = mem_printf("%s/" COMMIT_MARK_FILE, s->o.data_dir);
     if (result == CONSENSUS_OK && files.mark_lost && !data_dir_remove(mark, err))
         return false;

@@ -84,6 +84,7 @@ struct server {
     /* health.c */
     _Atomic enum kv_status trouble;
     atomic_bool met_leader;
+    bool unverified;
     bool awaits_barrier, passed_barrier; /* the latter: once since the start */
     bool behind;
     int64_t barrier_ms;        /* when the last one was requested, or a leader was last missing */
@@ -160,6 +161,9 @@ void queue_expire(struct server *s, struct op_queue *q, int64_t now);
 
 /* health.c */
 void health_work(struct server *s);
+/* A log that may have forked is compared at each start until that is done, with any flags. */
+void health_require_check(struct server *s, bool unverified);
+void health_note_checked(struct server *s);
 enum kv_status health_of_disk(int failure); /* an errno, or 0 */
 /* What writes get that have not been sent, or KV_OK if they are to wait. */
 enum kv_status health_refusal(const struct server *s);

@@ -26,10 +26,15 @@ for start in first second; do
     store_kill 4 5
 done
 
+store_start 1 --initial-cluster "$(cluster 1 2 3)"
+check "the forked member starts alone, and closes its segments" \
+    eventually 10 fails_with 'No such file' sh -c "ls $DIR/m1/member/raft/open-?"
+store_kill 1
 for i in 2 3; do store_start $i --initial-cluster "$(cluster 1 2 3)"; done
 check "two members of three run" eventually 10 healthy 2 3
 store_start 1 --initial-cluster "$(cluster 1 2 3)"
 check_equal "the first read on the forked member has the majority's keys" "before later meanwhile" "$(eventually_output 20 . keys 1)"
 # The data matches if the leader happened to send its log from the beginning, which replaces the stale entry.
-check_output "it has compared its data" "This member was replaced|data matches" cat "$DIR/m1.log"
+check_output "it has compared its data, although no flag asks for that" "This member was replaced|data matches" cat "$DIR/m1.log"
+check "only once" eventually 10 test ! -e "$DIR/m1/member/unverified"
 finish
