@@ -1,7 +1,7 @@
 /* Deletes the connection tracking entries of TCP and SCTP connection attempts that a Service sent
  * to an endpoint it no longer has, and that were never answered, as after a node has lost power.
  * The kernel keeps such an entry for two minutes. Until then it sends the client's retransmissions,
- * and every new connection from the same source port, to the same dead endpoint. */
+ * and on older kernels any new connection from that source port, to the same dead endpoint. */
 #pragma once
 #include <stdbool.h>
 #include "common/base/strmap.h"

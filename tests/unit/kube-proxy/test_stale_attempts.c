@@ -1,5 +1,6 @@
 /* Connection attempts to an endpoint that drops every packet, in a real kernel. */
 #include <poll.h>
+#include "kube-proxy/kernel/conntrack.h"
 #include "kube-proxy/services/stale_attempts.h"
 #include "tests/unit/kube-proxy/in_kernel.h"
 
@@ -45,13 +46,19 @@ static bool is_readable(int fd, int within_ms)
     return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, within_ms) == 1;
 }
 
-/* Does the server get a new connection from the source port? */
-static bool reaches(int listener, const char *ip, int port, int within_ms)
+static bool count_and_keep(void *count, const struct conntrack_attempt *attempt)
 {
-    int fd = begin_connecting(ip, port);
-    bool reached = is_readable(listener, within_ms);
-    close(fd);
-    return reached;
+    (void)attempt;
+    ++*(int *)count;
+    return false;
+}
+
+/* Connecting again would not tell: newer kernels replace the entry when its port is reused. */
+static int count_tracked_attempts(void)
+{
+    int count = 0;
+    ck_assert_int_eq(conntrack_delete_attempts(AF_INET, count_and_keep, &count, NULL), 0);
+    return count;
 }
 
 START_TEST(a_reused_source_port_reaches_a_live_endpoint)
@@ -64,10 +71,13 @@ START_TEST(a_reused_source_port_reaches_a_live_endpoint)
     close(begin_connecting(ip, port));
     use_endpoint(1);
     scan();
-    ck_assert_msg(!reaches(live, ip, port, 100), "one run must leave time for an answer");
+    ck_assert_msg(count_tracked_attempts() == 1, "one run must leave time for an answer");
     scan();
-    ck_assert(reaches(live, ip, port, 10000));
+    ck_assert_int_eq(count_tracked_attempts(), 0);
     ck_assert_uint_eq(attempts.suspects.count, 0);
+    int fd = begin_connecting(ip, port);
+    ck_assert(is_readable(live, 10000));
+    close(fd);
 }
 END_TEST
 
