@@ -117,3 +117,11 @@ store_endpoints() {
 }
 E() { etcdctl "$@" 2>&1; }
 store_leader() { etcdctl endpoint status 2>/dev/null | awk -F', ' -v p="$STORE_PORT" '$5 == "true" {sub(/.*:/, "", $1); print $1 - p; exit}'; }
+store_leads() { [ "$(post "$1" maintenance/status | jq -r '.leader == .header.member_id')" = true ]; }
+store_lead() { # N: the leader among members 1 to 3 hands over to that one
+    local i target
+    store_leads "$1" && return
+    target=$(post "$1" maintenance/status | jq -r .header.member_id)
+    for i in 1 2 3; do store_leads "$i" && post "$i" maintenance/transfer-leadership "{\"targetID\":\"$target\"}"; done
+    store_leads "$1"
+}

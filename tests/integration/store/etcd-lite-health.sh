@@ -16,12 +16,6 @@ write_megabytes() { for _ in $(seq "$2"); do eventually 10 post_succeeds "$1" kv
 post_succeeds() { post "$@" | grep -q revision; }
 health() { curl -s "$(client "$1")/health"; }
 status() { post "$1" maintenance/status | jq -r "$2"; }
-leads() { [ "$(status "$1" '.leader == .header.member_id')" = true ]; }
-lead() {
-    local i
-    for i in 1 2 3; do ! leads $i || post $i maintenance/transfer-leadership "{\"targetID\":\"$(status "$1" .header.member_id)\"}"; done
-    leads "$1"
-}
 megabytes() { awk '/RssAnon/ {print int($2 / 1024)}' "/proc/${pid[$1]}/status"; }
 fail_calls() { echo "$1 1 1000000000 ${2:-}" >"$DIR/rule"; }
 start_victim() {
@@ -34,7 +28,7 @@ start_victim
 for i in 2 3; do store_start $i; done
 prerequisite "three members start" eventually 10 healthy 1 2 3
 
-check "member 1 leads" eventually 10 lead 1
+check "member 1 leads" eventually 10 store_lead 1
 fail_calls EIO
 check "when its disk fails, the others take over" eventually 10 writes 2
 comes_to "/health says that it cannot write" '"false".*DISK FAILURE' health 1
@@ -52,7 +46,7 @@ rm "$DIR/rule"
 check "when the disk works, it votes and catches up" eventually 20 writes 1
 check_equal "without a restart" 1 "$(grep -c 'Serving clients' "$DIR/m1.log")"
 store_start 3
-check "member 2 leads" eventually 20 lead 2
+check "member 2 leads" eventually 20 store_lead 2
 
 fail_calls ENOSPC '* member/snap/*'
 check "the others take 10 MB" write_megabytes 2 10

@@ -27,28 +27,20 @@ same() { # WHAT: all members have the same
     { count 2; count 3; } >/dev/null # a read waits for that revision, a sum does not
     check_equal "$1" "$(hash 1 "$revision") $(hash 1 "$revision")" "$(hash 2 "$revision") $(hash 3 "$revision")"
 }
-leads() { [ "$(post "$1" maintenance/status | jq -r '.leader == .header.member_id')" = true ]; }
-id() { post "$1" maintenance/status | jq -r .header.member_id; }
-lead() { # N
-    local i
-    leads "$1" && return
-    for i in 1 2 3; do leads "$i" && post "$i" maintenance/transfer-leadership "{\"targetID\":\"$(id "$1")\"}"; done
-    leads "$1"
-}
 
 start HERE 1 2
 start THERE 3
 check "members of both releases make a cluster" eventually 20 healthy 1 2 3 || { finish; exit; }
-check "one of here leads" eventually 10 lead 1
+check "one of here leads" eventually 10 store_lead 1
 check "writes through each" eval 'put 1 a 150 && put 3 b 150'
-check "one of there leads" eventually 10 lead 3
+check "one of there leads" eventually 10 store_lead 3
 check "writes through each" eval 'put 2 c 150 && put 3 d 150'
 same "all have the same"
 store_kill 2
 put 3 e 300
 start HERE 2
 check "a member of here catches up by files from there" eventually 20 has 2 900
-check "one of here leads again" eventually 10 lead 1
+check "one of here leads again" eventually 10 store_lead 1
 store_kill 3
 put 1 f 300
 start THERE 3
