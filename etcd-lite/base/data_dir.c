@@ -47,6 +47,13 @@ bool data_dir_write_at(int fd, const void *data, size_t len, off_t offset)
     return true;
 }
 
+int data_dir_errno(const struct error *e)
+{
+    if (e->errno_value == EDQUOT)
+        return ENOSPC;
+    return e->errno_value ? e->errno_value : EIO;
+}
+
 bool data_dir_write(const char *path, const void *data, size_t len, struct error **err)
 {
     return buf_write_file_atomic(path, data, len, 0600, err) && sync_parent(path, err);

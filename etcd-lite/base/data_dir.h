@@ -17,3 +17,5 @@ bool data_dir_sync(const char *dir, struct error **err); /* makes the names in i
 bool data_dir_exists(const char *path, bool *exists, struct error **err);
 /* Writes all bytes, but does not sync them. Sets errno on failure. */
 bool data_dir_write_at(int fd, const void *data, size_t len, off_t offset);
+/* The errno of a failed write: ENOSPC also for an exceeded quota, and EIO if it has none. */
+int data_dir_errno(const struct error *e);

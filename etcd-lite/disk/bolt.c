@@ -10,6 +10,7 @@
 #include "common/base/buf.h"
 #include "common/base/fnv.h"
 #include "common/base/mem.h"
+#include "etcd-lite/base/data_dir.h"
 
 #define PAGE        4096u
 #define HEADER      16u /* of a page: id 8, flags 2, count 2, overflow 4 */
@@ -66,16 +67,8 @@ struct bolt *bolt_new(int fd)
 
 static void write_at(struct bolt *b, const char *p, size_t n, uint64_t at)
 {
-    while (n > 0 && !b->error) {
-        ssize_t w = pwrite(b->fd, p, n, (off_t)at);
-        if (w < 0 && errno != EINTR)
-            b->error = errno;
-        if (w > 0) {
-            p += w;
-            n -= (size_t)w;
-            at += (uint64_t)w;
-        }
-    }
+    if (!b->error && !data_dir_write_at(b->fd, p, n, (off_t)at))
+        b->error = errno;
 }
 
 static void flush(struct bolt *b)

@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
+#include "etcd-lite/base/data_dir.h"
 #include "etcd-lite/base/reserve.h"
 
 enum { FIRST_RETRY_MS = 5, LAST_RETRY_MS = 250 };
@@ -24,7 +25,7 @@ struct disk_queue {
 
 void disk_note_attempt(_Atomic int *failure, const struct error *e)
 {
-    int code = !e ? 0 : e->errno_value == EDQUOT ? ENOSPC : e->errno_value ? e->errno_value : EIO;
+    int code = e ? data_dir_errno(e) : 0;
     if (code == ENOSPC && reserve_release())
         return;
     if (code && code != *failure)

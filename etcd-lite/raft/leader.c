@@ -82,7 +82,7 @@ static void on_proposed(struct raft_apply *request, int status, void *result)
 enum consensus_result consensus_propose(struct consensus *c, const void *entry, size_t len)
 {
     struct raft_entry alone = {.buf.len = len};
-    if (FORMAT_BYTES + segment_batch_bytes(&alone, 1) > SEGMENT_BYTES)
+    if (!segment_can_hold(&alone, 1))
         return CONSENSUS_TOO_LARGE;
     if (len % 8 != 0)
         return CONSENSUS_FAILED;

@@ -23,6 +23,11 @@ size_t segment_batch_bytes(const struct raft_entry *entries, size_t n)
     return bytes;
 }
 
+bool segment_can_hold(const struct raft_entry *entries, size_t n)
+{
+    return FORMAT_BYTES + segment_batch_bytes(entries, n) <= SEGMENT_BYTES;
+}
+
 size_t segment_encode_batch(uint8_t *out, const struct raft_entry *entries, size_t n)
 {
     uint8_t *header = out + PREAMBLE_BYTES, *data = header + n * ENTRY_BYTES, *end = data;

@@ -138,7 +138,7 @@ static int io_set_vote(struct raft_io *io, raft_id vote)
 static int io_append(struct raft_io *io, struct raft_io_append *request,
                      const struct raft_entry entries[], unsigned n, raft_io_append_cb cb)
 {
-    if (FORMAT_BYTES + segment_batch_bytes(entries, n) > SEGMENT_BYTES)
+    if (!segment_can_hold(entries, n))
         return RAFT_TOOBIG;
     request->cb = cb;
     log_disk_append(consensus_of(io)->disk, request, entries, n);

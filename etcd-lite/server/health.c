@@ -18,9 +18,7 @@
 
 enum kv_status health_of_disk(int failure)
 {
-    return !failure                                 ? KV_OK
-           : failure == ENOSPC || failure == EDQUOT ? KV_DISK_FULL
-                                                    : KV_DISK_FAILED;
+    return !failure ? KV_OK : failure == ENOSPC ? KV_DISK_FULL : KV_DISK_FAILED;
 }
 
 static enum kv_status find_trouble(const struct server *s, const struct consensus_status *r)

@@ -3,7 +3,6 @@
  * only after that libraft stores the list that names the file. Files that no list needs any more
  * are removed with the next snapshot. */
 #include "etcd-lite/server/raft_snapshot.h"
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,6 +13,7 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "etcd-lite/base/damage.h"
+#include "etcd-lite/base/data_dir.h"
 #include "etcd-lite/server/defragment.h"
 #include "etcd-lite/server/fetch.h"
 #include "etcd-lite/server/server_internal.h"
@@ -100,7 +100,7 @@ static void write_base(uv_work_t *work)
     cleanup_error struct error *e = NULL;
     sn->base_ok = snapshot_base_write(&sn->server->state, sn->dir, &sn->base_made, &sn->base_stop,
                                       &sn->base_values, &e);
-    sn->base_errno = sn->base_ok ? 0 : e->errno_value ? e->errno_value : EIO;
+    sn->base_errno = sn->base_ok ? 0 : data_dir_errno(e);
     if (!sn->base_ok && !atomic_load(&sn->base_stop))
         log_warn("Cannot write a new base of the snapshot", "err", error_message(e));
 }
@@ -249,7 +249,7 @@ static void save_changes(uv_work_t *work)
     if (!snapshot_changes_write(sn->changes, sn->dir, &sn->taken, &e)) {
         if (!sn->save_errno)
             log_warn("Cannot save a snapshot; will retry", "err", error_message(e));
-        sn->save_errno = e->errno_value ? e->errno_value : EIO;
+        sn->save_errno = data_dir_errno(e);
         return;
     }
     if (sn->save_errno)

@@ -164,7 +164,7 @@ void health_work(struct server *s);
 /* A log that may have forked is compared at each start until that is done, with any flags. */
 void health_require_check(struct server *s, bool unverified);
 void health_note_checked(struct server *s);
-enum kv_status health_of_disk(int failure); /* an errno, or 0 */
+enum kv_status health_of_disk(int failure); /* from data_dir_errno(), or 0 */
 /* What writes get that have not been sent, or KV_OK if they are to wait. */
 enum kv_status health_refusal(const struct server *s);
 
