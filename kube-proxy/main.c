@@ -26,6 +26,7 @@
 #include "kube-proxy/services/localhost_routing.h"
 #include "kube-proxy/network_agent.h"
 #include "kube-proxy/proxy.h"
+#include "kube-proxy/report.h"
 
 static char *kubeconfig, *node_name, *healthz_address, *metrics_address, *api_servers_file;
 static char *cluster_cidr, *service_cidr, *detect_local_mode, *bridge_interface, *interface_prefix,
@@ -165,6 +166,7 @@ static bool serve_metrics(struct proxy *p, struct error **err)
            component_serve(
                &(struct component_server_options){
                    .bind_address = host, .port = port, .ready = proxy_ready, .userdata = p,
+                   .page = {.path = "/failures", .render = report_render_failures},
                    .has_zpages = true},
                err);
 }
@@ -212,6 +214,7 @@ static bool run_pod_network(struct kube_client *client, const struct settings *s
                                                   .settings = settings,
                                                   .network_policy = network_policy};
     bool ok = network_agent_run(&options, err);
+    report_stop();
     span_export_stop();
     kube_client_free(client);
     return ok;
@@ -264,6 +267,7 @@ static bool run_proxy(struct error **err)
     if (!client || !local_pods_enable_offline(offline_dir, err))
         return false;
     span_export_start_client("kube-proxy", node_name, client);
+    report_start(client, node_name);
     if (same_text(only, "pod-network"))
         return run_pod_network(client, &settings, err);
     if (!settings.localhost_node_ports)
@@ -292,6 +296,7 @@ static bool run_proxy(struct error **err)
     component_wait();
     api_servers_stop(api_servers);
     proxy_stop(p);
+    report_stop();
     span_export_stop();
     kube_client_free(client);
     return true;

@@ -17,7 +17,6 @@
 #include "common/base/mem.h"
 #include "common/network/slice_cache.h"
 #include "common/client/object_feed.h"
-#include "common/client/recorder.h"
 #include "common/base/pace.h"
 #include "common/base/sort.h"
 #include "common/base/strmap.h"
@@ -35,6 +34,7 @@
 #include "kube-proxy/pod-network/pod_network.h"
 #include "kube-proxy/policy/enforcer.h"
 #include "kube-proxy/policy/query_server.h"
+#include "kube-proxy/report.h"
 #include "kube-proxy/services/rules.h"
 #include "kube-proxy/services/stale_attempts.h"
 #include "kube-proxy/kernel/table_query.h"
@@ -69,9 +69,6 @@ struct proxy {
     struct nft *nft; /* these, the zone and the families' ranges and rules: the sync thread's */
     struct kube_object *node; /* this one as last seen, or NULL; the sync thread's */
     struct health_checks *health;
-    struct strmap with_unlisted_port; /* names of the Services for which that was reported */
-    struct kube_client *client;
-    struct recorder *recorder; /* NULL until it is needed */
     struct pod_network *network;
     struct cni_repair *cni;
     struct kernel_watch *kernel;
@@ -231,27 +228,6 @@ static const cJSON **json_of(const struct kube_object_list *l)
     return json;
 }
 
-/* Most nodes never report anything, so the recorder's thread starts late. */
-static struct recorder *recorder_of(struct proxy *p)
-{
-    if (!p->recorder)
-        p->recorder = recorder_new(p->client, "kube-proxy", p->node_name);
-    return p->recorder;
-}
-
-static void report_unlisted_port(struct proxy *p, const char *key, const struct kube_object *service,
-                                 bool has_one)
-{
-    if (!has_one) {
-        strmap_remove(&p->with_unlisted_port, key);
-    } else if (!strmap_has(&p->with_unlisted_port, key)) {
-        strmap_add(&p->with_unlisted_port, key);
-        recorder_event(recorder_of(p), service->json, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
-                       "A port is not served at a load balancer address whose status lists other "
-                       "ports. Kubernetes would serve all of the Service's ports there");
-    }
-}
-
 static void update_service(struct proxy *p, const char *key)
 {
     cleanup_object struct kube_object *service = informer_get(p->services, key);
@@ -274,14 +250,15 @@ static void update_service(struct proxy *p, const char *key)
         has_unlisted_port |= s && s->has_unlisted_port;
         rules_set(p->families[i].rules, key, s);
     }
-    report_unlisted_port(p, key, service, has_unlisted_port);
+    if (has_unlisted_port)
+        report_warning(service->json, REASON_DIFFERS_FROM_KUBERNETES,
+                       "A port is not served at a load balancer address whose status lists other "
+                       "ports. Kubernetes would serve all of the Service's ports there");
     cleanup_error struct error *err = NULL;
-    if (!health_checks_set(p->health, key, &health, &err) && service) {
-        log_error("Could not open a health-check node port", "service", key, "err", error_message(err));
-        recorder_event(recorder_of(p), service->json, "Warning", "FailedToStartServiceHealthcheck",
+    if (!health_checks_set(p->health, key, &health, &err) && service)
+        report_warning(service->json, "FailedToStartServiceHealthcheck",
                        "node %s failed to start healthcheck \"%s\" on port %d: %s", p->node_name, key,
                        health.port, error_message(err));
-    }
 }
 
 /* Somebody may have flushed the ruleset. Any thread. */
@@ -309,6 +286,7 @@ static void note_tables_written(struct proxy *p)
     for (size_t i = 0; p->everything && i < p->family_count; i++)
         p->families[i].table_handle = table_handle(p->families[i].family, RULES_TABLE);
     p->everything = false;
+    report_result(REPORT_SERVICES, NULL);
 }
 
 static void take_all(struct proxy *p, struct buf *commands)
@@ -354,6 +332,7 @@ static bool program_rules(struct proxy *p)
             }
         }
         metric_add(p->failures, "", 1);
+        report_result(REPORT_SERVICES, err);
         p->everything = true;
         return false;
     }
@@ -738,7 +717,6 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     p->behind_nat = o->behind_nat;
     p->only_services = o->only_services;
     p->api_servers_file = o->api_servers_file;
-    p->client = o->client;
     p->health = health_checks_new(is_healthy, p);
     p->min_sync_ms = o->min_sync_ms;
     p->sync_ms = o->sync_ms;
@@ -846,9 +824,6 @@ void proxy_stop(struct proxy *p)
     span_batch_clear(&p->steps);
     free_families(p);
     health_checks_free(p->health);
-    strmap_clear(&p->with_unlisted_port, NULL);
-    if (p->recorder)
-        recorder_free(p->recorder);
     pod_network_free(p->network);
     kernel_watch_free(p->kernel);
     cni_repair_free(p->cni);

@@ -8,6 +8,7 @@ kind: ClusterRole
 metadata: {name: kindnet}
 rules:
   - {apiGroups: [""], resources: [nodes, pods, namespaces], verbs: [get, list, watch]}
+  - {apiGroups: [""], resources: [events], verbs: [create, patch]}
   - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [get, list, watch]}
   - {apiGroups: [networking.skiff.dev], resources: [pods], verbs: [list, watch]}
   - {nonResourceURLs: [/flow/v1/traces], verbs: [post]}
