@@ -1,146 +1,154 @@
-/* Removal works on directory descriptors, so that a link cannot lead it elsewhere.
- * Device numbers do not reveal a bind mount within one file system, so directories are opened with
- * RESOLVE_NO_XDEV, which refuses to enter any mount. */
+/* Removal works on directory descriptors, so that a link cannot lead it elsewhere, and never opens
+ * "..". It keeps a fixed number of directories open: what is nested deeper is moved up into the
+ * tree's own directory and removed from there, so time is linear and memory constant. */
 #include "common/linux/remove_tree.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
-#include <linux/openat2.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 #include "common/base/mem.h"
+#include "common/linux/open_entry.h"
 
-/* Each level costs a descriptor and some stack: what is nested deeper moves up to the top of the
- * tree first. */
-enum { DEPTH_MAX = 32 };
+enum {
+    DEPTH_MAX = 32,
+    REFILLS_MAX = 1000, /* directories that were listed again and had more to remove */
+};
+#define MOVED_NAME ".removed-%lu"
+
+struct level {
+    DIR *listing;
+    char *name;
+    bool has_removed; /* since the listing began */
+    bool is_repeated;
+};
 
 struct removal {
-    int top; /* the tree's own directory */
-    unsigned moved;
-    bool tolerates_mounts;
+    const char *path;
+    int parent; /* of the tree's own directory, which is levels[0] */
+    struct level levels[DEPTH_MAX];
+    size_t depth;
+    unsigned long moved, revisited; /* numbers in MOVED_NAME */
+    unsigned refills;
+    bool is_gone, tolerates_mounts;
     struct buf mounts;     /* those that were tolerated, each path between two newlines */
     struct error *failure; /* the last one */
 };
 
-struct entry {
-    int parent;
-    const char *name, *path;
-    unsigned depth;
-};
+/* All entries that are named below are in this directory. */
+static int current_directory(const struct removal *r)
+{
+    return r->depth ? dirfd(r->levels[r->depth - 1].listing) : r->parent;
+}
 
-/* Records why the entry stays, which is in errno. Returns false. */
-static bool keep_entry(struct removal *r, const struct entry *entry)
+static void note_mount(struct removal *r, const char *name)
+{
+    cleanup_buf struct buf line = {0};
+    buf_printf(&line, "\n%s", r->path);
+    for (size_t i = 1; i <= r->depth; i++)
+        buf_printf(&line, "/%s", i < r->depth ? r->levels[i].name : name);
+    buf_addc(&line, '\n');
+    if (!strstr(buf_str(&r->mounts), line.data))
+        buf_adds(&r->mounts, line.data + (r->mounts.len > 0));
+}
+
+/* Records why the entry stays, which is in errno. */
+static void note_kept(struct removal *r, const char *name)
 {
     int code = errno;
     bool is_mount = code == EXDEV || code == EBUSY;
+    if (code == ENOENT) /* somebody else was quicker */
+        return;
     if (is_mount && r->tolerates_mounts) {
-        cleanup_free char *line = mem_printf("\n%s\n", entry->path);
-        if (!strstr(buf_str(&r->mounts), line))
-            buf_adds(&r->mounts, line + (r->mounts.len > 0));
-        return false;
+        note_mount(r, name);
+        return;
     }
     error_free(r->failure);
     r->failure = NULL;
     if (is_mount)
-        error_setf(&r->failure, "%s is a mount point", entry->name);
+        error_setf(&r->failure, "%s is a mount point", name);
     else
-        error_set_errno(&r->failure, code, "%s", entry->name);
-    return false;
+        error_set_errno(&r->failure, code, "%s", name);
 }
 
-static long mount_id(int fd)
+static void note_removed(struct removal *r)
 {
-    cleanup_free char *path = mem_printf("/proc/self/fdinfo/%d", fd);
-    cleanup_buf struct buf info = {0};
-    const char *line = buf_read_file(&info, path, NULL) ? strstr(buf_str(&info), "mnt_id:") : NULL;
-    return line ? strtol(line + strlen("mnt_id:"), NULL, 10) : -1;
+    if (r->depth)
+        r->levels[r->depth - 1].has_removed = true;
+    else
+        r->is_gone = true;
 }
 
-/* systemd's RestrictSUIDSGID takes openat2() away. This way may block on a mount that hangs. */
-static int open_without_openat2(const struct entry *entry, int flags, bool may_be_mount)
-{
-    int fd = openat(entry->parent, entry->name, flags);
-    if (fd < 0 || may_be_mount)
-        return fd;
-    long mount = mount_id(fd);
-    if (mount >= 0 && mount == mount_id(entry->parent))
-        return fd;
-    close(fd);
-    errno = mount < 0 ? ENOSYS : EXDEV;
-    return -1;
-}
-
-static int open_directory(const struct entry *entry, bool may_be_mount)
-{
-    struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC,
-                           .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS |
-                                      (may_be_mount ? 0 : RESOLVE_NO_XDEV)};
-    int fd = (int)syscall(SYS_openat2, entry->parent, entry->name, &how, sizeof(how));
-    bool is_filtered = fd < 0 && (errno == ENOSYS || errno == EPERM); /* EPERM: systemd 247 */
-    return is_filtered ? open_without_openat2(entry, (int)how.flags, may_be_mount) : fd;
-}
-
-static bool move_to_top(struct removal *r, const struct entry *entry)
+static bool move_to_top(struct removal *r, const char *name)
 {
     char fresh[32];
     int moved;
     do {
-        snprintf(fresh, sizeof(fresh), ".removed-%u", r->moved++);
-        moved = renameat(entry->parent, entry->name, r->top, fresh);
+        snprintf(fresh, sizeof(fresh), MOVED_NAME, r->moved++);
+        moved = renameat(current_directory(r), name, dirfd(r->levels[0].listing), fresh);
     } while (moved != 0 && (errno == EEXIST || errno == ENOTEMPTY || errno == ENOTDIR));
-    return moved == 0 || keep_entry(r, entry);
+    return moved == 0;
 }
 
-static bool remove_entry(struct removal *r, const struct entry *entry);
-
-/* Takes the descriptor. */
-static void empty_directory(struct removal *r, int fd, const struct entry *directory)
+/* Removes a file, or enters a directory. */
+static void remove_entry(struct removal *r, const char *name)
 {
-    DIR *listing = fdopendir(fd);
-    if (!listing) {
-        keep_entry(r, directory);
-        close(fd);
+    if (unlinkat(current_directory(r), name, 0) == 0) {
+        note_removed(r);
         return;
     }
-    size_t removed;
-    do { /* again, as a listing may miss entries while others go or move to the top */
-        removed = 0;
-        rewinddir(listing);
-        for (const struct dirent *e; (e = readdir(listing));) {
-            if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
-                continue;
-            cleanup_free char *path = mem_printf("%s/%s", directory->path, e->d_name);
-            removed += remove_entry(r, &(struct entry){fd, e->d_name, path, directory->depth + 1});
-        }
-    } while (removed);
-    closedir(listing);
+    bool may_be_mount = !r->depth && r->tolerates_mounts;
+    cleanup_close int fd =
+        errno == EISDIR ? open_entry(current_directory(r), name, O_DIRECTORY, may_be_mount) : -1;
+    DIR *listing = fd >= 0 && r->depth < DEPTH_MAX ? fdopendir(fd) : NULL;
+    if (listing) {
+        r->levels[r->depth++] = (struct level){.listing = listing, .name = mem_strdup(name)};
+        fd = -1;
+    } else if (fd >= 0 && r->depth == DEPTH_MAX && move_to_top(r, name)) {
+        note_removed(r);
+    } else {
+        note_kept(r, name);
+    }
 }
 
-/* Returns whether this call took the entry out of its directory. */
-static bool remove_entry(struct removal *r, const struct entry *entry)
+/* At the end of a listing. It is repeated if need be, as it may miss entries while others go. */
+static void leave_directory(struct removal *r)
 {
-    if (unlinkat(entry->parent, entry->name, 0) == 0)
-        return true;
-    if (errno == ENOENT) /* somebody else was quicker */
-        return false;
-    if (errno != EISDIR)
-        return keep_entry(r, entry);
-    bool may_be_mount = entry->depth == 0 && r->tolerates_mounts;
-    int fd = open_directory(entry, may_be_mount);
-    if (fd < 0)
-        return keep_entry(r, entry);
-    if (entry->depth == DEPTH_MAX) {
-        close(fd);
-        return move_to_top(r, entry);
+    struct level *level = &r->levels[--r->depth];
+    int code = unlinkat(current_directory(r), level->name, AT_REMOVEDIR) == 0 ? 0 : errno;
+    r->refills += level->is_repeated && level->has_removed;
+    if (code && level->has_removed && r->refills < REFILLS_MAX) {
+        level->has_removed = false;
+        level->is_repeated = true;
+        rewinddir(level->listing);
+        r->depth++;
+        return;
     }
-    if (entry->depth == 0)
-        r->top = fd;
-    empty_directory(r, fd, entry);
-    if (unlinkat(entry->parent, entry->name, AT_REMOVEDIR) == 0)
-        return true;
-    return errno != ENOTEMPTY && !(errno == EBUSY && may_be_mount) && keep_entry(r, entry);
+    errno = code;
+    if (!code)
+        note_removed(r);
+    else if (code != ENOTEMPTY && !(code == EBUSY && !r->depth && r->tolerates_mounts))
+        note_kept(r, level->name);
+    closedir(level->listing);
+    free(level->name);
+}
+
+/* Moved directories are found by their numbers. Listing the top again for each of them would take
+ * quadratic time, because a directory that has been wide stays slow to list. */
+static void remove_next(struct removal *r)
+{
+    if (r->depth == 1 && r->revisited < r->moved) {
+        char name[32];
+        snprintf(name, sizeof(name), MOVED_NAME, r->revisited++);
+        remove_entry(r, name);
+        return;
+    }
+    const struct dirent *entry = readdir(r->levels[r->depth - 1].listing);
+    if (!entry)
+        leave_directory(r);
+    else if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+        remove_entry(r, entry->d_name);
 }
 
 static bool run_removal(struct removal *r, const char *path, struct error **err)
@@ -153,10 +161,15 @@ static bool run_removal(struct removal *r, const char *path, struct error **err)
         error_set_errno(err, errno, "remove %s", path);
         return false;
     }
-    struct entry top = {parent, basename(for_name), path, 0};
-    bool ok = remove_entry(r, &top) ||
-              (!r->failure && (r->tolerates_mounts ||
-                               faccessat(parent, top.name, F_OK, AT_SYMLINK_NOFOLLOW) != 0));
+    const char *name = basename(for_name);
+    r->path = path;
+    r->parent = parent;
+    remove_entry(r, name);
+    while (r->depth)
+        remove_next(r);
+    bool may_stay = r->tolerates_mounts && r->refills < REFILLS_MAX;
+    bool ok = r->is_gone || (!r->failure &&
+                             (may_stay || faccessat(parent, name, F_OK, AT_SYMLINK_NOFOLLOW) != 0));
     if (!ok)
         error_setf(err, "remove %s: %s", path,
                    r->failure ? error_message(r->failure) : "it is being written to");
@@ -166,12 +179,12 @@ static bool run_removal(struct removal *r, const char *path, struct error **err)
 
 bool remove_tree(const char *path, struct error **err)
 {
-    return run_removal(&(struct removal){.top = -1}, path, err);
+    return run_removal(&(struct removal){0}, path, err);
 }
 
 bool remove_tree_around_mounts(const char *path, struct buf *mounts, struct error **err)
 {
-    struct removal r = {.top = -1, .tolerates_mounts = true};
+    struct removal r = {.tolerates_mounts = true};
     bool ok = run_removal(&r, path, err);
     if (mounts && r.mounts.len)
         buf_adds(mounts, r.mounts.data + 1);

@@ -80,6 +80,20 @@ START_TEST(missing_paths_remove_nothing)
 }
 END_TEST
 
+START_TEST(a_deep_tree_is_removed_around_its_mounts)
+{
+    shell("p=top/$(printf 'd/%.0s' $(seq 100)) && mkdir -p ${p}mounted $p$p top/.removed-0/full &&"
+          "touch top/.removed-1 ${p}file && ln -s /tmp/data top/.removed-2 &&"
+          "mount --bind data ${p}mounted");
+    cleanup_buf struct buf mounts = {0};
+    ck_assert(remove_tree_around_mounts("top", &mounts, NULL));
+    shell("test -e data/file && test $(find top -name file | wc -l) = 2 &&"
+          "umount top/bound $(find top -name mounted)");
+    ck_assert(remove_tree("top", NULL));
+    shell("test -e data/file && test ! -e top");
+}
+END_TEST
+
 static void add_tests(Suite *suite, const char *name, SFun fixture)
 {
     TCase *all = tcase_create(name);
@@ -88,6 +102,7 @@ static void add_tests(Suite *suite, const char *name, SFun fixture)
     tcase_add_test(all, a_mount_is_an_error);
     tcase_add_test(all, tolerated_mounts_are_listed_once);
     tcase_add_test(all, a_mount_at_the_top_is_emptied_only_if_tolerated);
+    tcase_add_test(all, a_deep_tree_is_removed_around_its_mounts);
     tcase_add_test(all, missing_paths_remove_nothing);
     suite_add_tcase(suite, all);
 }
