@@ -10,3 +10,8 @@ bool log_directory_create(const char *path, struct error **err);
 void log_directory_link(const cJSON *pod, const char *container, const char *id,
                         const char *log_path);
 void log_directory_unlink(const cJSON *pod, const char *container, const char *id);
+/* The paths of a log's rotated files, oldest first. Removes what an interrupted compression left.
+ * The caller frees the array and each path. */
+char **log_directory_rotated(const char *path, size_t *count);
+/* Removes a dead container's log and its rotated files. The path may be NULL or empty. */
+void log_directory_remove(const char *log_path);

@@ -41,8 +41,8 @@ static void remove_dead_of(struct kubelet *k, struct pod *p)
             if (strcmp(p->containers.items[n].id, c->id) == 0)
                 log = mem_strdup(p->containers.items[n].log_path);
         pthread_mutex_unlock(&p->lock);
-        if (cri_remove_container(&k->cri, c->id, NULL) && log && *log)
-            unlink(log);
+        if (cri_remove_container(&k->cri, c->id, NULL))
+            log_directory_remove(log);
     }
     for (size_t i = 1; i < sandboxes.count; i++) { /* the newest stays */
         bool used = sandboxes.items[i].ready;

@@ -1,7 +1,6 @@
 /* Rotates the log of a running container: drops the oldest files, compresses the others, renames
  * the log and tells the runtime to open a new one. If the runtime fails to, the rename is undone.
  * https://kubernetes.io/docs/concepts/cluster-administration/logging/#log-rotation */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -10,7 +9,6 @@
 #include <zlib.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
-#include "common/base/sort.h"
 #include "common/base/text.h"
 #include "common/base/text_match.h"
 #include "kubelet/files/log_directory.h"
@@ -18,35 +16,6 @@
 #include "kubelet/pod/pod.h"
 
 /* --- files beside the log: "<name>.20261124-102608", then with ".gz" --- */
-
-/* Rotated files of a log, oldest first; what an interrupted compression left is removed. Caller
- * frees all. */
-static char **rotated_files(const char *path, size_t *count)
-{
-    const char *slash = strrchr(path, '/');
-    cleanup_free char *dir = mem_strndup(path, (size_t)(slash - path));
-    const char *name = slash + 1;
-    size_t n = strlen(name);
-    char **files = NULL;
-    *count = 0;
-    DIR *d = opendir(dir);
-    for (struct dirent *e; d && (e = readdir(d));) {
-        if (strncmp(e->d_name, name, n) != 0 || e->d_name[n] != '.')
-            continue;
-        char *file = mem_printf("%s/%s", dir, e->d_name);
-        if (text_ends_with(file, ".tmp")) {
-            unlink(file);
-            free(file);
-            continue;
-        }
-        ARRAY_GROW(files, *count);
-        files[(*count)++] = file;
-    }
-    if (d)
-        closedir(d);
-    array_sort(files, *count, sizeof(*files), text_compare);
-    return files;
-}
 
 /* To <file>.gz by way of <file>.tmp, so that a crash leaves one whole form of it. */
 static bool compress_file(const char *file, struct error **err)
@@ -142,17 +111,20 @@ bool log_rotate(const char *path, int64_t max_size, int64_t max_files,
                 bool (*reopen)(void *userdata, struct error **err), void *userdata,
                 struct error **err)
 {
+    enum { FLOOD_BYTES = 64 << 20 };
     struct stat st;
     if (stat(path, &st) != 0 || st.st_size < max_size)
         return false;
     size_t count;
-    char **files = rotated_files(path, &count);
+    char **files = log_directory_rotated(path, &count);
     /* Room for the one that is rotated now, beside the one that is begun. */
     if (count)
         remove_oldest(files, &count, max_files > 2 ? (size_t)max_files - 2 : 0);
     for (size_t i = 0; i < count; i++) {
         cleanup_error struct error *failure = NULL;
-        if (!text_ends_with(files[i], ".gz") && !compress_file(files[i], &failure))
+        /* Compressing what a flood has left would let the next file, and other pods' logs, grow even larger. */
+        bool is_flood = stat(files[i], &st) == 0 && st.st_size - FLOOD_BYTES > max_size;
+        if (!is_flood && !text_ends_with(files[i], ".gz") && !compress_file(files[i], &failure))
             log_warn("Could not compress a log", "path", files[i], "err", error_message(failure));
         free(files[i]);
     }

@@ -16,6 +16,7 @@
 #include "kubelet/files/resolv.h"
 #include "kubelet/metrics.h"
 #include "kubelet/pod/interface.h"
+#include "kubelet/files/log_directory.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/restart_all.h"
@@ -270,8 +271,7 @@ static void prune(struct pod *p, const char *name)
             if (!kept) {
                 kept = true;
             } else {
-                if (c->log_path && *c->log_path)
-                    unlink(c->log_path);
+                log_directory_remove(c->log_path);
                 cri_remove_container(&p->kubelet->cri, c->id, NULL);
             }
         }

@@ -6,6 +6,7 @@
 #include "common/base/text.h"
 #include "common/linux/remove_tree.h"
 #include "common/cri-client/containerd_images.pb-c.h"
+#include "kubelet/files/log_directory.h"
 #include "kubelet/garbage/garbage.h"
 #include "kubelet/pod/pod.h"
 #include "tests/unit/kubelet/fake_runtime.h"
@@ -335,6 +336,28 @@ START_TEST(a_rotation_removes_the_oldest_files_and_compresses_the_others)
 }
 END_TEST
 
+START_TEST(the_file_of_a_flood_is_not_compressed)
+{
+    create_file("0.log.1", 1);
+    ck_assert_int_eq(truncate("0.log.1", 1L << 30), 0);
+    create_file("0.log", 10);
+    ck_assert(log_rotate("./0.log", 10, 5, reopen_log, NULL, NULL));
+    ck_assert(access("0.log.1", F_OK) == 0 && access("0.log.1.gz", F_OK) != 0);
+}
+END_TEST
+
+START_TEST(rotated_files_are_removed_with_their_log)
+{
+    static const char *const names[] = {"1.log", "1.log.1.gz", "1.log.2", "10.log", "10.log.1"};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        create_file(names[i], 1);
+    cleanup_free char *path = realpath("1.log", NULL);
+    log_directory_remove(path);
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        ck_assert_msg((access(names[i], F_OK) == 0) == (i >= 3), "%s", names[i]);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("garbage");
@@ -348,6 +371,8 @@ int main(void)
                         ARRAY_LEN(leftovers));
     tcase_add_loop_test(t, a_rotation_removes_the_oldest_files_and_compresses_the_others, 0,
                         ARRAY_LEN(rotations));
+    tcase_add_test(t, the_file_of_a_flood_is_not_compressed);
+    tcase_add_test(t, rotated_files_are_removed_with_their_log);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
