@@ -29,8 +29,8 @@ bool env_file_find(const char *text, const char *key, char **value, struct error
             at += strcspn(at, "\n");
             continue;
         }
-        bool is_pair =
-            length && at[length] == '=' && strcspn(at, BLANKS) > length && at[length + 1] == '\'';
+        bool is_pair = length && at[length] == '=' && strcspn(at, BLANKS "=") == length &&
+                       at[length + 1] == '\'';
         const char *start = is_pair ? at + length + 2 : NULL;
         const char *end = start ? strchr(start, '\'') : NULL;
         const char *next = end ? end + 1 + strspn(end + 1, BLANKS) : NULL;
@@ -67,7 +67,8 @@ static bool read_regular_file(const char *volume, const char *path, struct buf *
         return false;
     }
     cleanup_free char *reopened = mem_printf("/proc/self/fd/%d", found);
-    cleanup_close int fd = open(reopened, O_RDONLY | O_CLOEXEC);
+    /* Without O_NONBLOCK, a container's lease on the file would hold this thread. */
+    cleanup_close int fd = open(reopened, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     cleanup_free char *bytes = mem_alloc((size_t)status.st_size + 1);
     ssize_t length = fd < 0 ? -1 : read(fd, bytes, (size_t)status.st_size);
     if (length < 0) {
