@@ -12,6 +12,7 @@
 #include "kubelet/cgroup/slices.h"
 #include "common/linux/id_map.h"
 #include "common/linux/remove_tree.h"
+#include "kubelet/files/walk.h"
 #include "kubelet/spec/spec.h"
 #include "kubelet/metrics.h"
 #include <dirent.h>
@@ -562,31 +563,28 @@ char *cgroups_container_path(const struct cgroups *g, const char *pod_path, cons
     return mem_printf("%s/%s%s", pod_path, crio ? "crio-" : "", id);
 }
 
-static void kill_members(const char *dir)
+static bool remove_group(int parent, const char *name)
 {
-    cleanup_free char *path = mem_printf("%s/cgroup.procs", dir);
-    cleanup_fclose FILE *f = fopen(path, "re");
-    int pid;
+    cleanup_free char *path = mem_printf("%s/cgroup.procs", name);
+    int fd = openat(parent, path, O_RDONLY | O_CLOEXEC), pid;
+    cleanup_fclose FILE *f = fd < 0 ? NULL : fdopen(fd, "r");
     while (f && fscanf(f, "%d", &pid) == 1)
         if (pid > 1)
             kill(pid, SIGKILL);
+    return unlinkat(parent, name, AT_REMOVEDIR) == 0 || errno == ENOENT;
 }
 
-/* Children first: a group with children cannot be removed. */
+static void remove_child_group(const struct walk_entry *entry, void *unused)
+{
+    (void)unused;
+    remove_group(entry->directory, entry->name);
+}
+
+/* Children first: a group with children cannot be removed. A container may have made its own. */
 static bool remove_groups(const char *dir)
 {
-    DIR *d = opendir(dir);
-    if (!d)
-        return errno == ENOENT;
-    for (struct dirent *e; (e = readdir(d));) {
-        if (e->d_type != DT_DIR || e->d_name[0] == '.')
-            continue;
-        cleanup_free char *child = mem_printf("%s/%s", dir, e->d_name);
-        remove_groups(child);
-    }
-    closedir(d);
-    kill_members(dir);
-    return rmdir(dir) == 0 || errno == ENOENT;
+    walk_tree(dir, WALK_EMPTIED_DIRECTORIES, remove_child_group, NULL, NULL);
+    return remove_group(AT_FDCWD, dir);
 }
 
 bool cgroups_remove_pod(struct cgroups *g, const char *path, struct error **err)

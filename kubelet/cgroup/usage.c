@@ -10,7 +10,6 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
-#include "kubelet/files/walk.h"
 
 /* --- small files --- */
 
@@ -256,30 +255,6 @@ bool usage_of_filesystem(const char *path, struct fs_usage *out)
     out->inodes_free = fs.f_ffree;
     out->inodes_used = fs.f_files - fs.f_ffree;
     return true;
-}
-
-static _Thread_local struct {
-    uint64_t bytes, inodes;
-} tree; /* for nftw, which passes nothing on; used by the calling thread alone */
-
-static int count_entry(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-    (void)path;
-    if (type == FTW_NS)
-        return FTW_CONTINUE; /* removed meanwhile */
-    /* What has several names counts once for each: they are rare where containers write. */
-    tree.bytes += (uint64_t)st->st_blocks * 512;
-    tree.inodes++;
-    return walk_next(type, ftw);
-}
-
-bool usage_of_tree(const char *path, uint64_t *bytes, uint64_t *inodes)
-{
-    tree.bytes = tree.inodes = 0;
-    bool ok = walk_tree(path, count_entry) == 0;
-    *bytes = tree.bytes;
-    *inodes = tree.inodes;
-    return ok;
 }
 
 /* --- network --- */

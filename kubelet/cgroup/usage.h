@@ -36,8 +36,6 @@ struct fs_usage {
     uint64_t capacity, available, used, inodes, inodes_free, inodes_used;
 };
 bool usage_of_filesystem(const char *path, struct fs_usage *out);
-/* Bytes and inodes of a directory tree, without leaving its file system or following links. */
-bool usage_of_tree(const char *path, uint64_t *bytes, uint64_t *inodes);
 
 struct net_interface {
     char name[32];

@@ -23,6 +23,7 @@ static struct { /* of the one that runs; touched by its job alone */
     struct eviction_state state;
     char *ending_uid; /* the pod that ends now: nobody else is ended while it does */
     int64_t ending_until_ms;
+    int64_t measuring_since_ms; /* an eviction waits for pods' disk usage; 0: none does */
 } eviction;
 
 /* --- words --- */
@@ -155,18 +156,35 @@ static char *message_for(const struct pod_stats *p, const struct threshold *t,
     return buf_take(&b);
 }
 
-/* The one whose turn it is; false when there is none to end. */
-static bool evict_one_pod(struct kubelet *k, const struct threshold *t, const struct observation *o)
+/* Large volumes are measured in the background, perhaps only since the pressure began. */
+static bool waits_for_usage(const struct node_stats *s, int64_t since_ms)
+{
+    enum { WAIT_MS = 20000 };
+    int64_t now_ms = time_monotonic_ms();
+    bool is_partial = false;
+    for (size_t i = 0; i < s->count; i++)
+        is_partial |= s->items[i].is_partial && may_end(&s->items[i]);
+    if (is_partial)
+        eviction.measuring_since_ms = since_ms ? since_ms : now_ms;
+    return is_partial && now_ms - eviction.measuring_since_ms < WAIT_MS;
+}
+
+/* The one whose turn it is; false when there is none to end. As in Kubernetes, a pod whose usage is
+ * not known counts as the largest. */
+static bool evict_one_pod(struct kubelet *k, const struct threshold *t, const struct observation *o,
+                          int64_t measuring_since_ms)
 {
     cleanup_stats struct node_stats s = {0};
     stats_collect(k, t->signal == SIGNAL_MEMORY || t->signal == SIGNAL_PIDS ? 0 : STATS_DISK, &s);
+    if (waits_for_usage(&s, measuring_since_ms))
+        return true;
     cleanup_free struct candidate *candidates = mem_alloc((s.count + 1) * sizeof(*candidates));
     size_t count = 0;
     for (size_t i = 0; i < s.count; i++) {
         const struct pod_stats *p = &s.items[i];
         if (may_end(p))
             candidates[count++] =
-                (struct candidate){(int64_t)pod_use(p, t->signal),
+                (struct candidate){p->is_partial ? INT64_MAX : (int64_t)pod_use(p, t->signal),
                                    request_of(p->object->json, eviction_resource(t->signal)),
                                    json_int(p->object->json, "spec.priority", 0), i};
     }
@@ -237,6 +255,8 @@ static void check_node_pressure(struct kubelet *k)
     struct observation now[SIGNAL_COUNT];
     const struct thresholds *all = &eviction.options.thresholds;
     struct eviction_decision d = update_pressure(k, now);
+    int64_t measuring_since_ms = eviction.measuring_since_ms;
+    eviction.measuring_since_ms = 0;
     if (eviction_local_storage(k) || one_is_ending(k) || d.act_on < 0)
         return;
     const struct threshold *t = &all->items[d.act_on];
@@ -244,7 +264,7 @@ static void check_node_pressure(struct kubelet *k)
                      eviction_resource(t->signal));
     if (reclaim(k, t))
         return;
-    if (!evict_one_pod(k, t, &now[t->signal]))
+    if (!evict_one_pod(k, t, &now[t->signal], measuring_since_ms))
         log_warn("No pod to evict", "signal", eviction_signal_name(t->signal));
 }
 
@@ -256,8 +276,8 @@ static void run_eviction_pass(void *arg)
     check_node_pressure(k);
     /* While a pod ends the next one may be due: look sooner. */
     pool_run_after(k->pool,
-                   eviction.ending_uid ? eviction.options.interval_ms / 5
-                                       : eviction.options.interval_ms,
+                   eviction.ending_uid || eviction.measuring_since_ms ? eviction.options.interval_ms / 5
+                                                                      : eviction.options.interval_ms,
                    run_eviction_pass, k);
 }
 

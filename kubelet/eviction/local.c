@@ -1,4 +1,5 @@
 /* Limits of local storage: of containers (written layer and log), of pods, of emptyDir volumes.
+ * A pod is evicted when it exceeds one, or keeps a volume that has one from being measured.
  * https://kubernetes.io/docs/concepts/storage/ephemeral-storage/ */
 #include <string.h>
 #include "common/json/json.h"
@@ -39,17 +40,27 @@ bool eviction_has_local_limits(const cJSON *pod)
     return false;
 }
 
+/* What cannot be measured counts as being over its limit. */
+static char *unmeasurable(const struct volume_stats *v)
+{
+    return mem_printf("Usage of volume \"%s\" has a limit and cannot be measured: %s. ", v->name, v->obstacle);
+}
+
 static char *volume_over(const struct pod_stats *p)
 {
     const cJSON *v;
     cJSON_ArrayForEach(v, json_path(p->object->json, "spec.volumes"))
     {
         const char *limit = size_limit(v), *name = json_str_or(v, "name", "");
-        for (size_t i = 0; limit && i < p->volume_count; i++)
-            if (strcmp(p->volumes[i].name, name) == 0 &&
-                p->volumes[i].used > (uint64_t)quantity_text_value(limit))
+        for (size_t i = 0; limit && i < p->volume_count; i++) {
+            if (strcmp(p->volumes[i].name, name) != 0)
+                continue;
+            if (p->volumes[i].used > (uint64_t)quantity_text_value(limit))
                 return mem_printf("Usage of %s volume \"%s\" exceeds the limit \"%s\". ",
                                   volume_type_of(v)->eviction_name, name, limit);
+            if (p->volumes[i].obstacle)
+                return unmeasurable(&p->volumes[i]);
+        }
     }
     return NULL;
 }
@@ -67,8 +78,12 @@ static char *pod_over(const struct pod_stats *p)
         any = true;
         sum = saturating_add(sum, quantity_text_value(limit));
     }
-    if (!any || pod_stats_ephemeral(p) <= (uint64_t)sum)
+    if (!any || pod_stats_ephemeral(p) <= (uint64_t)sum) {
+        for (size_t i = 0; any && i < p->volume_count; i++)
+            if (p->volumes[i].obstacle)
+                return unmeasurable(&p->volumes[i]);
         return NULL;
+    }
     cleanup_free char *text = eviction_amount(SIGNAL_NODEFS, sum);
     return mem_printf(
         "Pod ephemeral local storage usage exceeds the total limit of containers %s. ", text);

@@ -17,6 +17,8 @@
 #include <time.h>
 #include <unistd.h>
 
+enum { PAYLOAD_MIB_MAX = 64 }; /* a pod can name one large key any number of times */
+
 bool payload_add(struct payload *p, const char *path, const void *data, size_t len, unsigned mode, struct error **err)
 {
     return payload_add_owned(p, path, data, len, mode, 0, err);
@@ -29,14 +31,17 @@ bool payload_add_owned(struct payload *p, const char *path, const void *data, si
     if (!clean)
         return false;
     path = clean;
-    struct payload_file *f = NULL;
-    for (size_t i = 0; i < p->count; i++)
-        if (strcmp(p->items[i].path, path) == 0)
-            f = &p->items[i];
-    if (!f) {
+    struct strmap_entry *place = strmap_at(&p->places, path);
+    if (!place->number) {
         ARRAY_GROW(p->items, p->count);
-        f = &p->items[p->count++];
-        *f = (struct payload_file){.path = mem_strdup(path)};
+        p->items[p->count++] = (struct payload_file){.path = mem_strdup(path)};
+        place->number = (int64_t)p->count;
+    }
+    struct payload_file *f = &p->items[place->number - 1];
+    p->bytes += len - f->len;
+    if (p->bytes > (size_t)PAYLOAD_MIB_MAX << 20) {
+        error_setf(err, "the volume's files are larger than the limit of %d MiB", PAYLOAD_MIB_MAX);
+        return false;
     }
     free(f->data);
     f->data = mem_alloc(len + 1);
@@ -55,6 +60,7 @@ void payload_clear(struct payload *p)
         free(p->items[i].data);
     }
     free(p->items);
+    strmap_clear(&p->places, NULL);
     *p = (struct payload){0};
 }
 
@@ -69,29 +75,19 @@ static bool same_file(const char *path, const struct payload_file *f, long gid)
     return buf_read_file(&b, path, NULL) && b.len == f->len && memcmp(buf_str(&b), f->data, f->len) == 0;
 }
 
-static bool later(const struct timespec *a, const struct timespec *b)
-{
-    return a->tv_sec != b->tv_sec ? a->tv_sec > b->tv_sec : a->tv_nsec > b->tv_nsec;
-}
+struct file_count {
+    struct timespec written;
+    size_t files;
+};
 
 /* Without those made after `written`: a runtime makes a file where a container mounts one below the volume. */
-static size_t count_files(const char *dir, const struct timespec *written, int depth)
+static void count_file(const struct walk_entry *entry, void *userdata)
 {
-    size_t n = 0;
-    DIR *d = depth < WALK_DEPTH_MAX ? opendir(dir) : NULL; /* a deeper set is written again each time */
-    for (struct dirent *e; d && (e = readdir(d));) {
-        if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
-            continue;
-        cleanup_free char *path = mem_printf("%s/%s", dir, e->d_name);
-        struct stat st;
-        if (lstat(path, &st) == 0 && S_ISDIR(st.st_mode))
-            n += count_files(path, written, depth + 1);
-        else
-            n += !later(&st.st_mtim, written);
-    }
-    if (d)
-        closedir(d);
-    return n;
+    struct file_count *count = userdata;
+    const struct statx_timestamp *made = &entry->status.stx_mtime;
+    bool is_later = made->tv_sec != count->written.tv_sec ? made->tv_sec > count->written.tv_sec
+                                                          : (long)made->tv_nsec > count->written.tv_nsec;
+    count->files += !S_ISDIR(entry->status.stx_mode) && !is_later;
 }
 
 static bool unchanged(const char *current, const char *data_link, const struct payload *p, long gid)
@@ -102,7 +98,10 @@ static bool unchanged(const char *current, const char *data_link, const struct p
             return false;
     }
     struct stat link; /* made when the set was complete */
-    return lstat(data_link, &link) == 0 && count_files(current, &link.st_mtim, 0) == p->count;
+    if (lstat(data_link, &link) != 0)
+        return false;
+    struct file_count count = {link.st_mtim, 0};
+    return walk_tree(current, WALK_ALL, count_file, &count, NULL) && count.files == p->count;
 }
 
 static bool write_payload_file(const char *dir, const struct payload_file *f, long gid, struct error **err)
@@ -130,15 +129,6 @@ static bool write_payload_file(const char *dir, const struct payload_file *f, lo
     return true;
 }
 
-static bool is_wanted(const struct payload *p, const char *top)
-{
-    size_t n = strlen(top);
-    for (size_t i = 0; i < p->count; i++)
-        if (strncmp(p->items[i].path, top, n) == 0 && (p->items[i].path[n] == '\0' || p->items[i].path[n] == '/'))
-            return true;
-    return false;
-}
-
 /* "..2026_12_22_15_04_05.123456789", or the link that was about to replace "..data". */
 static bool is_old_set(const char *name, const char *current)
 {
@@ -156,8 +146,10 @@ static bool links_to_data(const char *path)
  * lose that if the place went. */
 static bool update_links(const char *dir, const struct payload *p, const char *current, struct error **err)
 {
+    cleanup_strmap struct strmap wanted = {0};
     for (size_t i = 0; i < p->count; i++) {
         cleanup_free char *top = mem_strndup(p->items[i].path, strcspn(p->items[i].path, "/"));
+        strmap_add(&wanted, top);
         cleanup_free char *link = mem_printf("%s/%s", dir, top);
         cleanup_free char *target = mem_printf("..data/%s", top);
         if (symlink(target, link) != 0 && errno != EEXIST) {
@@ -170,7 +162,7 @@ static bool update_links(const char *dir, const struct payload *p, const char *c
         cleanup_free char *path = mem_printf("%s/%s", dir, e->d_name);
         if (is_old_set(e->d_name, current))
             remove_tree(path, NULL);
-        else if (!is_wanted(p, e->d_name) && links_to_data(path))
+        else if (!strmap_has(&wanted, e->d_name) && links_to_data(path))
             unlink(path);
     }
     if (d)

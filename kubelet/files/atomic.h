@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include "common/base/error.h"
+#include "common/base/strmap.h"
 
 struct payload_file {
     char *path; /* relative, may have directories */
@@ -16,10 +17,11 @@ struct payload_file {
 };
 struct payload {
     struct payload_file *items;
-    size_t count;
+    size_t count, bytes;
+    struct strmap places; /* by path, the index in items plus 1 */
 };
 /* Copies. A path given again replaces the earlier one. Refuses paths that lead outside or start
- * with "..". */
+ * with "..", and more than 64 MiB in all. */
 bool payload_add(struct payload *p, const char *path, const void *data, size_t len, unsigned mode,
                  struct error **err);
 /* The same for a file that belongs to this user instead of root. */

@@ -1,6 +1,6 @@
 /* What all volume types need on the node: finding and changing mounts, mounting a tmpfs, and giving
  * a volume to a pod's fsGroup. Running containers may change a volume at any moment, so its files
- * are opened beneath its root. */
+ * are opened without following links. */
 #include "kubelet/files/mounts.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -10,9 +10,10 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include "common/json/json.h"
+#include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/linux/mount_flags.h"
-#include "kubelet/files/beneath.h"
+#include "common/linux/open_entry.h"
 #include "kubelet/files/walk.h"
 
 /* As the kernel names it: the root directory may lie behind a symbolic link. dir itself is not
@@ -86,30 +87,13 @@ bool apply_mount_options(const char *dir, const cJSON *options, struct error **e
 
 /* --- fsGroup: the volume belongs to the group, new files in it too --- */
 
-/* For nftw, which passes nothing on; set by the calling thread. */
-static _Thread_local struct {
-    gid_t group;
-    int root;
-    size_t root_length;
-} walk;
-
-/* Another pod may use the volume, and may have put a link into the path since nftw saw it. */
-static int open_in_volume(const char *path)
-{
-    cleanup_free char *relative = mem_printf("./%s", path + strnlen(path, walk.root_length));
-    int fd = open_beneath(walk.root, relative, O_PATH | O_NOFOLLOW);
-    bool lacks_openat2 = fd < 0 && (errno == ENOSYS || errno == EPERM);
-    return lacks_openat2 ? open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC) : fd;
-}
-
 /* As in Kubernetes, a file that cannot be changed does not keep the pod from starting: it may have
  * been deleted just now, or be on a file system without owners. */
-static void give_to_group(const char *path)
+static void give_to_group(int fd, gid_t group)
 {
-    cleanup_close int fd = open_in_volume(path);
     struct stat st;
     if (fd < 0 || fstat(fd, &st) != 0 ||
-        (fchownat(fd, "", (uid_t)-1, walk.group, AT_EMPTY_PATH) != 0 && errno == ENOENT) ||
+        (fchownat(fd, "", (uid_t)-1, group, AT_EMPTY_PATH) != 0 && errno == ENOENT) ||
         S_ISLNK(st.st_mode))
         return;
     mode_t mode = (st.st_mode & 07777) | 0660;
@@ -119,25 +103,30 @@ static void give_to_group(const char *path)
     chmod(opened, mode);
 }
 
-static int visit_entry(const char *path, const struct stat *seen, int type, struct FTW *ftw)
+static void give_entry_to_group(const struct walk_entry *entry, void *group)
 {
-    (void)seen;
-    if (ftw->level > 0 || type != FTW_D)
-        give_to_group(path);
-    return walk_next(type, ftw);
+    cleanup_close int fd = open_entry(entry->directory, entry->name, O_PATH, false);
+    give_to_group(fd, *(const gid_t *)group);
 }
 
 bool apply_fs_group(const char *dir, int64_t gid, struct error **err)
 {
+    gid_t group = (gid_t)gid;
     cleanup_close int root = open(dir, O_PATH | O_CLOEXEC);
-    walk.group = (gid_t)gid;
-    walk.root = root;
-    walk.root_length = strlen(dir);
-    if (root < 0 || walk_tree(dir, visit_entry) != 0) {
+    if (root < 0) {
         error_set_errno(err, errno, "set group of %s", dir);
         return false;
     }
-    give_to_group(dir); /* last, because OnRootMismatch takes the root as proof of the rest */
+    cleanup_error struct error *failure = NULL;
+    if (!walk_tree(dir, WALK_ALL, give_entry_to_group, &group, &failure) &&
+        error_is(failure, WALK_TOO_LARGE)) {
+        error_setf(err, "set group of %s: %s", dir, error_message(failure));
+        return false;
+    }
+    if (failure)
+        log_warn("Could not apply fsGroup to all of a volume", "path", dir, "err",
+                 error_message(failure));
+    give_to_group(root, group); /* last, because OnRootMismatch takes it as proof of the rest */
     return true;
 }
 

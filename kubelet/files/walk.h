@@ -1,20 +1,37 @@
-/* Walks a directory that containers can write to. They decide how deep it is, and nftw() recurses,
- * so a walk must stop before the thread's stack does. */
+/* Walks a tree that containers can change at any moment. A walk follows no link, enters no mount,
+ * does not recurse, and can be paused. It has fewer than 100 descriptors open. */
 #pragma once
-#include <ftw.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/stat.h>
+#include "common/base/error.h"
 
-enum { WALK_DEPTH_MAX = 256 }; /* takes about 100 KB of stack */
+/* Reasons of walk_end()'s errors that the tree's content is to blame for. */
+#define WALK_TOO_LARGE "TreeTooLarge" /* beyond the limits of depth, path length or entries */
+#define WALK_MOVED     "TreeMoved"    /* a directory was moved while the walk was far below it */
 
-/* Follows no link and stays on one file system. `visit` returns walk_next(). Returns 0, or -1 with
- * errno. */
-static inline int walk_tree(const char *dir,
-                            int (*visit)(const char *, const struct stat *, int, struct FTW *))
-{
-    enum { OPEN_DIRECTORIES = 16 };
-    return nftw(dir, visit, OPEN_DIRECTORIES, FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
-}
+struct walk_entry {
+    int directory; /* that the entry is in */
+    const char *name;
+    struct statx status; /* not set for WALK_EMPTIED_DIRECTORIES */
+};
+/* By now the name may stand for something else. Open it with open_entry(). */
+typedef void walk_visitor(const struct walk_entry *entry, void *userdata);
 
-static inline int walk_next(int type, const struct FTW *place)
-{
-    return type == FTW_D && place->level >= WALK_DEPTH_MAX ? FTW_SKIP_SUBTREE : FTW_CONTINUE;
-}
+enum walk_order {
+    WALK_ALL,                 /* every entry, a directory before its content */
+    WALK_EMPTIED_DIRECTORIES, /* only directories, each after those in it */
+};
+
+struct walk;
+/* Prepares to visit what is below `path`, which may be a file or missing. */
+struct walk *walk_begin(const char *path, enum walk_order order, walk_visitor *visit,
+                        void *userdata);
+/* Goes on for at most *steps, and subtracts those it took. A file takes one step, and a directory
+ * three. Returns whether the walk is over. */
+bool walk_continue(struct walk *walk, size_t *steps);
+/* Frees the walk. Fails if it had to leave something out; deleted entries do not count. */
+bool walk_end(struct walk *walk, struct error **err);
+/* A whole walk. */
+bool walk_tree(const char *path, enum walk_order order, walk_visitor *visit, void *userdata,
+               struct error **err);

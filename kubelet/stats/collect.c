@@ -55,11 +55,13 @@ static void add_layers(struct kubelet *k, struct node_stats *s)
     writable_layers_free(layers, n);
 }
 
-static void measure_logs(const struct pod_stats *p, struct container_stats *c)
+static void measure_logs(struct pod_stats *p, struct container_stats *c)
 {
     cleanup_free char *logs = pod_log_dir(p->object->json);
     cleanup_free char *dir = mem_printf("%s/%s", logs, c->name);
-    usage_of_tree(dir, &c->log_bytes, &c->log_inodes);
+    struct tree_usage usage = pod_stats_measure_tree(p, dir);
+    c->log_bytes = usage.bytes;
+    c->log_inodes = usage.inodes;
 }
 
 /* These are mounted from the pod's directory, so the runtime does not count them. */
@@ -69,9 +71,7 @@ static void measure_mounted_files(const struct kubelet *k, struct pod_stats *p)
     cleanup_free char *dir = volumes_pod_dir(&k->volumes, p->object->uid);
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         cleanup_free char *path = mem_printf("%s/%s", dir, names[i]);
-        uint64_t bytes, inodes;
-        usage_of_tree(path, &bytes, &inodes);
-        p->file_bytes += bytes;
+        p->file_bytes += pod_stats_measure_tree(p, path).bytes;
     }
 }
 
@@ -106,6 +106,7 @@ static void copy_pod(struct kubelet *k, struct pod *p, struct pod_stats *out, ch
 
 static void measure_pod(struct kubelet *k, unsigned what, struct pod_stats *p, const char *sandbox)
 {
+    p->steps_left = TREE_STEPS_PER_POD;
     measure_group(k, what, p->cgroup, &p->m);
     for (size_t i = 0; i < p->container_count; i++) {
         cleanup_free char *path = cgroups_container_path(k->cgroups, p->cgroup, p->containers[i].id);
@@ -233,6 +234,7 @@ void stats_clear(struct node_stats *s)
         for (size_t v = 0; v < p->volume_count; v++) {
             free(p->volumes[v].name);
             free(p->volumes[v].claim);
+            free(p->volumes[v].obstacle);
         }
         free(p->m.details);
         free(p->containers);
@@ -267,6 +269,7 @@ static void sample(void *arg)
     cleanup_stats struct node_stats s = {0};
     stats_collect(k, STATS_RATES, &s);
     rates_expire(k->rates, time_now_micros());
+    trees_expire();
     pool_run_after(k->pool, SAMPLE_MS, sample, k);
 }
 

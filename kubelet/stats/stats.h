@@ -8,6 +8,7 @@
 #include "common/client/informer.h"
 #include "kubelet/cgroup/usage.h"
 #include "kubelet/stats/details.h"
+#include "kubelet/stats/trees.h"
 
 struct kubelet;
 
@@ -47,6 +48,7 @@ struct volume_stats {
     uint64_t used, inodes_used;
     struct fs_usage fs;
     bool has_condition, abnormal; /* as the driver of a CSI volume says */
+    char *obstacle;               /* as in struct tree_usage, or NULL */
 };
 struct pod_stats {
     struct kube_object *object;
@@ -59,6 +61,8 @@ struct pod_stats {
     struct volume_stats *volumes;
     size_t volume_count;
     uint64_t file_bytes; /* of its /etc/hosts and termination logs, which containers can write */
+    bool is_partial;     /* one of its directories holds more than was counted */
+    size_t steps_left;   /* for trees_measure() */
 };
 struct node_stats {
     int64_t boot_us;
@@ -86,6 +90,8 @@ void stats_clear(struct node_stats *s);
 uint64_t pod_stats_ephemeral(const struct pod_stats *p);
 
 /* --- volumes (volumes.c) --- */
+/* Measures one of the pod's directories, within the pod's budget. */
+struct tree_usage pod_stats_measure_tree(struct pod_stats *p, const char *path);
 void volume_stats_collect(struct kubelet *k, unsigned what, struct pod_stats *p);
 /* The volumes of all pods' claims, and nothing else. */
 void volume_stats_claims(struct kubelet *k, struct node_stats *out);

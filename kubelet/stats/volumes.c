@@ -149,8 +149,15 @@ static bool recall(struct kubelet *k, const char *dir, struct volume_stats *out)
     return s != NULL;
 }
 
+struct tree_usage pod_stats_measure_tree(struct pod_stats *p, const char *path)
+{
+    struct tree_usage usage = trees_measure(p->object->uid, path, &p->steps_left);
+    p->is_partial |= usage.is_partial || *usage.obstacle;
+    return usage;
+}
+
 /* Of volumes whose bytes are the pod's own, on the node's disk or in its memory. */
-static void measure_own(const char *dir, struct volume_stats *v)
+static void measure_own(struct pod_stats *p, const char *dir, struct volume_stats *v)
 {
     usage_of_filesystem(dir, &v->fs);
     v->memory = is_mount_point(dir);
@@ -159,7 +166,10 @@ static void measure_own(const char *dir, struct volume_stats *v)
         v->used = v->fs.used;
         v->inodes_used = v->fs.inodes_used;
     } else {
-        usage_of_tree(dir, &v->used, &v->inodes_used);
+        struct tree_usage usage = pod_stats_measure_tree(p, dir);
+        v->used = usage.bytes;
+        v->inodes_used = usage.inodes;
+        v->obstacle = *usage.obstacle ? mem_strdup(usage.obstacle) : NULL;
     }
 }
 
@@ -176,7 +186,7 @@ void volume_stats_collect(struct kubelet *k, unsigned what, struct pod_stats *p)
         if (!dir || (is_polled(volume) && !recall(k, dir, &s)))
             continue;
         if (own) {
-            measure_own(dir, &s);
+            measure_own(p, dir, &s);
         } else {
             if (!is_polled(volume))
                 usage_of_filesystem(dir, &s.fs);

@@ -14,21 +14,20 @@
 
 #define DEFAULT_MODE 0644
 
-/* One key of a ConfigMap or Secret: plain text or base64. An absent key is skipped. */
-static bool add_key(const cJSON *object, bool secret, const char *key, const char *path, unsigned mode,
-                    struct payload *out, struct error **err)
+/* One entry of a ConfigMap's or Secret's data: plain text or base64. */
+static bool add_entry(const cJSON *entry, bool is_base64, const char *path, unsigned mode, struct payload *out,
+                      struct error **err)
 {
-    const char *text = json_map_str(json_get(object, "data"), key);
-    const char *binary = secret ? text : json_map_str(json_get(object, "binaryData"), key);
-    if (!text && !binary)
+    const char *text = cJSON_GetStringValue(entry);
+    if (!text)
         return true;
     cleanup_buf struct buf b = {0};
-    if (text && !secret) {
+    if (!is_base64) {
         json_add_bytes_of_text(&b, text);
         return payload_add(out, path, buf_str(&b), b.len, mode, err);
     }
-    if (!buf_add_base64_decoded(&b, binary, strlen(binary))) {
-        error_setf(err, "key %s is not base64", key);
+    if (!buf_add_base64_decoded(&b, text, strlen(text))) {
+        error_setf(err, "key %s is not base64", entry->string);
         return false;
     }
     return payload_add(out, path, buf_str(&b), b.len, mode, err);
@@ -62,25 +61,25 @@ static bool add_object(const struct pod_volume *v, const cJSON *source, bool sec
     if (!volume_check_items(source, object->json, secret, err))
         return false;
     const cJSON *items = json_get(source, "items"), *e;
-    if (cJSON_GetArraySize(items)) {
-        cJSON_ArrayForEach(e, items)
+    bool has_items = cJSON_GetArraySize(items) > 0;
+    const cJSON *data = json_get(object->json, "data"), *binary = secret ? NULL : json_get(object->json, "binaryData");
+    cleanup_strmap struct strmap texts = {0}, encoded = {0};
+    for (int i = 0; i < 2; i++) {
+        bool is_base64 = secret || i;
+        cJSON_ArrayForEach(e, (i ? binary : data))
         {
-            const char *key = json_str_or(e, "key", "");
-            unsigned mode = (unsigned)json_int(e, "mode", default_mode);
-            if (!add_key(object->json, secret, key, json_str_or(e, "path", ""), mode, out, err))
+            if (has_items)
+                strmap_put(is_base64 ? &encoded : &texts, e->string, e);
+            else if (!add_entry(e, is_base64, e->string, default_mode, out, err))
                 return false;
         }
-        return true;
     }
-    cJSON_ArrayForEach(e, json_get(object->json, "data"))
+    cJSON_ArrayForEach(e, items) /* an absent key is skipped */
     {
-        if (!add_key(object->json, secret, e->string, e->string, default_mode, out, err))
-            return false;
-    }
-    const cJSON *binary = secret ? NULL : json_get(object->json, "binaryData");
-    cJSON_ArrayForEach(e, binary)
-    {
-        if (!add_key(object->json, secret, e->string, e->string, default_mode, out, err))
+        const char *key = json_str_or(e, "key", "");
+        const cJSON *text = strmap_get(&texts, key);
+        if (!add_entry(text ? text : strmap_get(&encoded, key), !text, json_str_or(e, "path", ""),
+                       (unsigned)json_int(e, "mode", default_mode), out, err))
             return false;
     }
     return true;

@@ -18,7 +18,6 @@
 #include "kubelet/metrics.h"
 #include "kubelet/volume/type.h"
 #include <errno.h>
-#include <ftw.h>
 #include <mntent.h>
 #include <string.h>
 #include <sys/mount.h>

@@ -195,6 +195,13 @@ START_TEST(test_local_limits)
     ck_assert_str_eq(signal, "emptydirfs.limit");
     ck_assert_str_eq(volume, "Usage of EmptyDir volume \"d\" exceeds the limit \"1Mi\". ");
     v.used = 0;
+    v.obstacle = "it is too deep";
+    cleanup_free char *unknown = eviction_over_local_limit(&p, &signal);
+    ck_assert_str_eq(unknown, "Usage of volume \"d\" has a limit and cannot be measured: it is too deep. ");
+    v.name = "without-size-limit";
+    cleanup_free char *of_pod = eviction_over_local_limit(&p, &signal);
+    ck_assert(of_pod && !strcmp(signal, "ephemeralpodfs.limit"));
+    v.obstacle = NULL;
     c[1].log_bytes = 2 * (uint64_t)MI + 1;
     cleanup_free char *container = eviction_over_local_limit(&p, &signal);
     ck_assert_str_eq(signal, "ephemeralcontainerfs.limit");

@@ -418,13 +418,6 @@ START_TEST(teardown_follows_no_link_of_a_container)
 }
 END_TEST
 
-/* Runs on a thread with the usual small stack. */
-static void *measure_and_give_to_group(void *dir)
-{
-    uint64_t bytes, inodes;
-    return usage_of_tree(dir, &bytes, &inodes) && inodes > 200 && apply_fs_group(dir, getgid(), NULL) ? dir : NULL;
-}
-
 /* The second write compares with what the first one has left. */
 static void *write_twice(void *dir)
 {
@@ -437,6 +430,20 @@ static void *write_twice(void *dir)
     return atomic_write(dir, &p, -1, NULL, NULL) && atomic_write(dir, &p, -1, NULL, NULL) ? dir : NULL;
 }
 
+START_TEST(the_files_of_a_volume_are_limited)
+{
+    cleanup_payload struct payload p = {0};
+    cleanup_free char *mib = mem_alloc(1 << 20);
+    for (int i = 0; i < 128; i++) { /* each replaces an earlier one */
+        cleanup_free char *path = mem_printf("%d", i % 64);
+        ck_assert(payload_add(&p, path, mib, 1 << 20, 0644, NULL));
+    }
+    cleanup_error struct error *err = NULL;
+    ck_assert(!payload_add(&p, "more", "x", 1, 0644, &err));
+    ck_assert_str_eq(error_message(err), "the volume's files are larger than the limit of 64 MiB");
+}
+END_TEST
+
 START_TEST(an_item_with_a_deep_path_is_written)
 {
     cleanup_free char *dir = directory();
@@ -445,31 +452,6 @@ START_TEST(an_item_with_a_deep_path_is_written)
     ck_assert(thread_start(&writer, write_twice, dir) && pthread_join(writer, &written) == 0);
     ck_assert_ptr_nonnull(written);
     ck_assert(remove_tree(dir, NULL));
-}
-END_TEST
-
-START_TEST(deep_trees_are_walked_and_removed)
-{
-    enum { DEPTH = 3000 }; /* longer than any path may be */
-    cleanup_free char *dir = directory();
-    int at = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    for (int i = 0; i < DEPTH; i++) {
-        ck_assert_int_eq(mkdirat(at, "deeper", 0700), 0);
-        int next = openat(at, "deeper", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        ck_assert_int_ge(next, 0);
-        close(at);
-        at = next;
-    }
-    close(at);
-    pthread_t walker;
-    void *walked = NULL;
-    ck_assert(thread_start(&walker, measure_and_give_to_group, dir) && pthread_join(walker, &walked) == 0);
-    ck_assert_ptr_nonnull(walked);
-    struct stat st;
-    ck_assert(stat(dir, &st) == 0 && (st.st_mode & S_ISGID));
-    struct error *err = NULL;
-    ck_assert_msg(remove_tree(dir, &err), "%s", error_message(err));
-    ck_assert_int_ne(access(dir, F_OK), 0);
 }
 END_TEST
 
@@ -541,8 +523,8 @@ int main(void)
     tcase_add_test(t, subpaths);
     tcase_add_test(t, nothing_mounted_is_removed);
     tcase_add_test(t, an_item_with_a_deep_path_is_written);
+    tcase_add_test(t, the_files_of_a_volume_are_limited);
     tcase_add_test(t, teardown_follows_no_link_of_a_container);
-    tcase_add_test(t, deep_trees_are_walked_and_removed);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
