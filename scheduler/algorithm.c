@@ -209,7 +209,7 @@ static struct node_info *pick_node(struct algorithm *a, struct search *s)
     int64_t *totals = CYCLE_ARRAY(c, int64_t, c->node_count);
     cycle_score(c, totals);
     for (size_t i = 0; bonus.count && i < c->node_count; i++)
-        totals[i] = amount_add(totals[i], strmap_number(&bonus, c->nodes[i]->name, 0), 1);
+        totals[i] = saturating_add(totals[i], strmap_number(&bonus, c->nodes[i]->name, 0));
     size_t best = pick_highest(totals, c->node_count, &a->seed);
     if (s->rejections)
         s->out->scores = explain_scores(c, totals, best);

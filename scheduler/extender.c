@@ -165,7 +165,7 @@ void extender_prioritize(const struct extender *e, struct cycle *c, struct strma
             __builtin_mul_overflow(score, e->weight * (SCORE_MAX / EXTENDER_SCORE_MAX), &weighted))
             continue;
         struct strmap_entry *sum = strmap_at(scores, host);
-        sum->number = amount_add(sum->number, weighted, 1);
+        sum->number = saturating_add(sum->number, weighted);
     }
 }
 

@@ -2,18 +2,33 @@
 #include <assert.h>
 #include "common/base/mem.h"
 
-static void add_requests(struct node_info *n, const struct pod_template *t, int sign)
+static void add_requests(struct node_info *n, const struct pod_template *t)
 {
-    resources_add(&n->requested, &t->requests, sign);
-    n->nonzero_cpu = amount_add(n->nonzero_cpu, t->nonzero_cpu, sign);
-    n->nonzero_memory = amount_add(n->nonzero_memory, t->nonzero_memory, sign);
+    resources_add(&n->requested, &t->requests);
+    n->nonzero_cpu = saturating_add(n->nonzero_cpu, t->nonzero_cpu);
+    n->nonzero_memory = saturating_add(n->nonzero_memory, t->nonzero_memory);
+}
+
+/* For a pod that has left the node's list. */
+static void subtract_requests(struct node_info *n, const struct pod_template *t)
+{
+    if (n->nonzero_cpu < INT64_MAX && n->nonzero_memory < INT64_MAX &&
+        resources_subtract(&n->requested, &t->requests)) {
+        n->nonzero_cpu -= t->nonzero_cpu;
+        n->nonzero_memory -= t->nonzero_memory;
+        return;
+    }
+    resources_clear(&n->requested);
+    n->nonzero_cpu = n->nonzero_memory = 0;
+    for (size_t i = 0; i < n->pod_count; i++)
+        add_requests(n, n->pods[i]->template);
 }
 
 void node_info_add(struct node_info *n, struct pod_info *p)
 {
     ARRAY_RESERVE(n->pods, n->pod_count, n->pod_capacity);
     n->pods[n->pod_count++] = p;
-    add_requests(n, p->template, 1);
+    add_requests(n, p->template);
     n->disk_users += p->extras->disks != NULL;
     n->volumes_at_most += (int64_t)p->extras->claim_count;
     for (size_t i = 0; i < p->template->port_count; i++) {
@@ -37,7 +52,7 @@ void node_info_remove(struct node_info *n, const struct pod_info *p)
         after--;
     assert(after);
     n->pods[after - 1] = n->pods[--n->pod_count];
-    add_requests(n, p->template, -1);
+    subtract_requests(n, p->template);
     n->disk_users -= p->extras->disks != NULL;
     for (size_t i = p->template->port_count; i--;)
         remove_port(n, &p->template->ports[i]);

@@ -155,7 +155,7 @@ static bool choose_extended_claim(struct cycle *c, const struct node_info *n, st
         const char *class = extended_resource_class(c->cache, n, &asked->scalars[i]);
         if (class) {
             buf_printf(&key, "%zu=%s,", i, class);
-            devices = amount_add(devices, asked->scalars[i].value, 1);
+            devices = saturating_add(devices, asked->scalars[i].value);
         }
     }
     if (devices > CLAIM_DEVICES_MAX)

@@ -91,11 +91,11 @@ static inline struct usage usage_of(const struct cycle *c, const struct node_inf
     if (capacity <= 0 || (which->kind == RESOURCE_SCALAR && !asked))
         return (struct usage){0};
     if (nonzero && which->kind == RESOURCE_CPU)
-        used = amount_add(n->nonzero_cpu, c->template->nonzero_cpu, 1);
+        used = saturating_add(n->nonzero_cpu, c->template->nonzero_cpu);
     else if (nonzero && which->kind == RESOURCE_MEMORY)
-        used = amount_add(n->nonzero_memory, c->template->nonzero_memory, 1);
+        used = saturating_add(n->nonzero_memory, c->template->nonzero_memory);
     else
-        used = amount_add(amount_of(&n->requested, which), asked, 1);
+        used = saturating_add(amount_of(&n->requested, which), asked);
     return (struct usage){used < 0 ? 0 : used < capacity ? used : capacity, capacity};
 }
 

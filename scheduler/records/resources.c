@@ -1,5 +1,5 @@
 /* Arithmetic on resource lists, and a pod's effective requests. CPU, memory, ephemeral storage and
- * pods have fields of their own; every other resource is a named scalar in a short list, zero when
+ * pods have fields of their own; every other resource is a named scalar in a sorted list, zero when
  * absent. Sums saturate, so that a huge request cannot wrap around and fit. */
 #include "scheduler/records/resources.h"
 #include <stdlib.h>
@@ -12,14 +12,38 @@
 #define DEFAULT_CPU    100
 #define DEFAULT_MEMORY (INT64_C(200) << 20)
 
+/* Sets *index to where the name is, or belongs. */
+static bool find_scalar(const struct resources *r, const char *name, size_t *index)
+{
+    size_t low = 0, high = r->scalar_count;
+    while (low < high) {
+        *index = low + (high - low) / 2;
+        int order = strcmp(r->scalars[*index].name, name);
+        if (!order)
+            return true;
+        if (order < 0)
+            low = *index + 1;
+        else
+            high = *index;
+    }
+    *index = low;
+    return false;
+}
+
 static int64_t *scalar_at(struct resources *r, const char *name)
 {
-    for (size_t i = 0; i < r->scalar_count; i++)
-        if (!strcmp(r->scalars[i].name, name))
-            return &r->scalars[i].value;
-    ARRAY_GROW(r->scalars, r->scalar_count);
-    r->scalars[r->scalar_count] = (struct scalar){mem_strdup(name), 0};
-    return &r->scalars[r->scalar_count++].value;
+    size_t i;
+    if (!find_scalar(r, name, &i)) {
+        ARRAY_GROW(r->scalars, r->scalar_count);
+        memmove(&r->scalars[i + 1], &r->scalars[i], (r->scalar_count++ - i) * sizeof(*r->scalars));
+        r->scalars[i] = (struct scalar){mem_strdup(name), 0};
+    }
+    return &r->scalars[i].value;
+}
+
+static int64_t not_negative(int64_t amount)
+{
+    return amount < 0 ? 0 : amount;
 }
 
 void resources_from_json(struct resources *r, const cJSON *list)
@@ -39,27 +63,27 @@ void resources_from_json(struct resources *r, const cJSON *list)
         }
         const char *name = item->string;
         if (!strcmp(name, "cpu"))
-            r->cpu = quantity_text_milli(text);
+            r->cpu = not_negative(quantity_text_milli(text));
         else if (!strcmp(name, "memory"))
-            r->memory = quantity_text_value(text);
+            r->memory = not_negative(quantity_text_value(text));
         else if (!strcmp(name, "ephemeral-storage"))
-            r->ephemeral_storage = quantity_text_value(text);
+            r->ephemeral_storage = not_negative(quantity_text_value(text));
         else if (!strcmp(name, "pods"))
-            r->pods = quantity_text_value(text);
+            r->pods = not_negative(quantity_text_value(text));
         else
-            *scalar_at(r, name) = quantity_text_value(text);
+            *scalar_at(r, name) = not_negative(quantity_text_value(text));
     }
 }
 
-void resources_add(struct resources *r, const struct resources *other, int sign)
+void resources_add(struct resources *r, const struct resources *other)
 {
-    r->cpu = amount_add(r->cpu, other->cpu, sign);
-    r->memory = amount_add(r->memory, other->memory, sign);
-    r->ephemeral_storage = amount_add(r->ephemeral_storage, other->ephemeral_storage, sign);
-    r->pods = amount_add(r->pods, other->pods, sign);
+    r->cpu = saturating_add(r->cpu, other->cpu);
+    r->memory = saturating_add(r->memory, other->memory);
+    r->ephemeral_storage = saturating_add(r->ephemeral_storage, other->ephemeral_storage);
+    r->pods = saturating_add(r->pods, other->pods);
     for (size_t i = 0; i < other->scalar_count; i++) {
         int64_t *v = scalar_at(r, other->scalars[i].name);
-        *v = amount_add(*v, other->scalars[i].value, sign);
+        *v = saturating_add(*v, other->scalars[i].value);
     }
 }
 
@@ -83,10 +107,31 @@ void resources_max(struct resources *r, const struct resources *other)
 
 int64_t resources_scalar(const struct resources *r, const char *name)
 {
-    for (size_t i = 0; i < r->scalar_count; i++)
-        if (!strcmp(r->scalars[i].name, name))
-            return r->scalars[i].value;
-    return 0;
+    size_t i;
+    return find_scalar(r, name, &i) ? r->scalars[i].value : 0;
+}
+
+bool resources_subtract(struct resources *r, const struct resources *other)
+{
+    bool is_exact = r->cpu < INT64_MAX && r->memory < INT64_MAX && r->ephemeral_storage < INT64_MAX;
+    r->cpu -= other->cpu;
+    r->memory -= other->memory;
+    r->ephemeral_storage -= other->ephemeral_storage;
+    r->pods -= other->pods;
+    if (!other->scalar_count)
+        return is_exact;
+    size_t kept = 0;
+    for (size_t i = 0; i < r->scalar_count; i++) {
+        struct scalar s = r->scalars[i];
+        is_exact &= s.value < INT64_MAX;
+        s.value -= resources_scalar(other, s.name);
+        if (s.value)
+            r->scalars[kept++] = s;
+        else
+            free(s.name);
+    }
+    r->scalar_count = kept;
+    return is_exact;
 }
 
 void resources_clear(struct resources *r)
@@ -172,7 +217,7 @@ void resources_of_pod(struct resources *r, const cJSON *pod, bool nonzero)
     cJSON_ArrayForEach (container, json_get(spec, "containers")) {
         struct resources one = {0};
         container_requests(&one, container, &resize, nonzero);
-        resources_add(r, &one, 1);
+        resources_add(r, &one);
         resources_clear(&one);
     }
     /* Init containers run one after the other, beside the sidecars started before them. */
@@ -181,11 +226,11 @@ void resources_of_pod(struct resources *r, const cJSON *pod, bool nonzero)
         struct resources one = {0};
         container_requests(&one, container, &resize, nonzero);
         if (container_is_sidecar(container)) {
-            resources_add(r, &one, 1);
-            resources_add(&sidecars, &one, 1);
+            resources_add(r, &one);
+            resources_add(&sidecars, &one);
             resources_max(&peak, &sidecars);
         } else {
-            resources_add(&one, &sidecars, 1);
+            resources_add(&one, &sidecars);
             resources_max(&peak, &one);
         }
         resources_clear(&one);
@@ -214,7 +259,7 @@ void resources_of_pod(struct resources *r, const cJSON *pod, bool nonzero)
     }
     struct resources overhead = {0};
     resources_from_json(&overhead, json_get(spec, "overhead"));
-    resources_add(r, &overhead, 1);
+    resources_add(r, &overhead);
     resources_clear(&overhead);
     r->pods = 1;
 }

@@ -17,18 +17,17 @@ struct resources {
     struct scalar *scalars;
     size_t scalar_count;
 };
-/* a + sign * b, where sign is 1 or -1. The result saturates. */
-static inline int64_t amount_add(int64_t a, int64_t b, int sign)
-{
-    return sign > 0 ? saturating_add(a, b) : saturate((__int128)a - b);
-}
+/* No amount is negative. */
 static inline bool amount_fits(int64_t asked, int64_t allocatable, int64_t requested)
 {
-    return asked <= 0 || asked <= amount_add(allocatable, requested, -1);
+    return asked <= 0 || asked <= allocatable - requested;
 }
 /* From a ResourceList ({"cpu": "100m", ...}); r must be zero. */
 void resources_from_json(struct resources *r, const cJSON *list);
-void resources_add(struct resources *r, const struct resources *other, int sign);
+void resources_add(struct resources *r, const struct resources *other); /* saturates */
+/* Takes away what was added. Returns false if a sum had saturated; it must then be added up again.
+ */
+bool resources_subtract(struct resources *r, const struct resources *other);
 void resources_max(struct resources *r, const struct resources *other);
 int64_t resources_scalar(const struct resources *r, const char *name);
 bool resources_equal(const struct resources *a, const struct resources *b);
