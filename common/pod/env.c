@@ -13,6 +13,10 @@
 #include <ctype.h>
 #include <string.h>
 
+/* Linux starts no program with more than 6 MiB of arguments and environment. A few references that
+ * each repeat the one before would otherwise fill the kubelet's memory. */
+enum { ENV_MIB_MAX = 8, ENV_BYTES_MAX = ENV_MIB_MAX << 20 };
+
 void env_list_clear(struct env_list *l)
 {
     for (size_t i = 0; i < l->count; i++) {
@@ -20,29 +24,29 @@ void env_list_clear(struct env_list *l)
         free(l->items[i].value);
     }
     free(l->items);
+    strmap_clear(&l->indexes, NULL);
     *l = (struct env_list){0};
 }
 
 void env_set(struct env_list *l, const char *name, const char *value)
 {
-    for (size_t i = 0; i < l->count; i++) {
-        if (strcmp(l->items[i].name, name) == 0) {
-            char *copy = mem_strdup(value);
-            free(l->items[i].value);
-            l->items[i].value = copy;
-            return;
-        }
+    char *copy = mem_strdup(value);
+    l->bytes_set += strlen(name) + strlen(value) + 2;
+    struct strmap_entry *index = strmap_find(&l->indexes, name);
+    if (index) {
+        free(l->items[index->number].value);
+        l->items[index->number].value = copy;
+        return;
     }
+    strmap_at(&l->indexes, name)->number = (int64_t)l->count;
     ARRAY_RESERVE(l->items, l->count, l->cap);
-    l->items[l->count++] = (struct env_var){mem_strdup(name), mem_strdup(value)};
+    l->items[l->count++] = (struct env_var){mem_strdup(name), copy};
 }
 
 const char *env_get(const struct env_list *l, const char *name)
 {
-    for (size_t i = 0; l && i < l->count; i++)
-        if (strcmp(l->items[i].name, name) == 0)
-            return l->items[i].value;
-    return NULL;
+    const struct strmap_entry *index = l ? strmap_find(&l->indexes, name) : NULL;
+    return index ? l->items[index->number].value : NULL;
 }
 
 /* `missing` may be NULL. Otherwise it receives the names that are undefined or empty. */
@@ -50,7 +54,8 @@ static char *expand_references(const char *text, const struct env_list *vars,
                                const struct env_list *more, struct strmap *missing)
 {
     cleanup_buf struct buf out = {0};
-    for (const char *p = text; *p; p++) {
+    const char *last_end = strrchr(text, ')');
+    for (const char *p = text; *p && out.len <= ENV_BYTES_MAX; p++) {
         if (*p != '$' || !p[1]) {
             buf_addc(&out, *p);
             continue;
@@ -60,7 +65,7 @@ static char *expand_references(const char *text, const struct env_list *vars,
             buf_addc(&out, '$');
             continue;
         }
-        const char *end = *p == '(' ? strchr(p, ')') : NULL;
+        const char *end = *p == '(' && last_end && p < last_end ? strchr(p, ')') : NULL;
         if (!end) { /* no reference after all */
             buf_addc(&out, '$');
             buf_addc(&out, *p);
@@ -187,6 +192,53 @@ static char *secret_text(const char *base64)
     return buf_take(&b);
 }
 
+static bool check_size(size_t bytes, struct error **err)
+{
+    if (bytes > ENV_BYTES_MAX)
+        error_setf(err, "the container's environment and arguments expand to more than %d MiB",
+                   ENV_MIB_MAX);
+    return bytes <= ENV_BYTES_MAX;
+}
+
+/* Adds the size of each item's expansion, or of its member's, until there are too many bytes. */
+static size_t add_expanded_sizes(size_t bytes, const cJSON *list, const char *member,
+                                 const struct env_list *vars)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach (item, list) {
+        const char *text = cJSON_GetStringValue(member ? json_get(item, member) : item);
+        if (text && bytes <= ENV_BYTES_MAX) {
+            cleanup_free char *expanded = env_expand(text, vars, NULL);
+            bytes += strlen(expanded);
+        }
+    }
+    return bytes;
+}
+
+/* Checks everything that is expanded later, so that the container never starts with a cut value. */
+static bool check_expansions(const cJSON *container, const struct env_list *vars,
+                             struct error **err)
+{
+    static const char *const probes[] = {"startupProbe", "livenessProbe", "readinessProbe"};
+    size_t bytes = add_expanded_sizes(vars->bytes_set, json_get(container, "command"), NULL, vars);
+    bytes = add_expanded_sizes(bytes, json_get(container, "args"), NULL, vars);
+    bytes = add_expanded_sizes(bytes, json_get(container, "volumeMounts"), "subPathExpr", vars);
+    cleanup_env struct env_list literals = {0};
+    env_add_literals(&literals, container);
+    for (size_t i = 0; i < ARRAY_LEN(probes); i++) {
+        const cJSON *command = json_path(json_get(container, probes[i]), "exec.command");
+        bytes = add_expanded_sizes(bytes, command, NULL, &literals);
+    }
+    return check_size(bytes, err);
+}
+
+void env_add_literals(struct env_list *l, const cJSON *container)
+{
+    const cJSON *e;
+    cJSON_ArrayForEach (e, json_get(container, "env"))
+        env_set(l, json_str_or(e, "name", ""), json_str_or(e, "value", ""));
+}
+
 static bool add_env_from(const struct downward_source *downward, const cJSON *from,
                          struct object_cache *objects, struct env_list *out, int64_t began_ms,
                          struct error **err)
@@ -212,6 +264,8 @@ static bool add_env_from(const struct downward_source *downward, const cJSON *fr
     const cJSON *e;
     cJSON_ArrayForEach (e, json_get(object->json, "data")) {
         cleanup_free char *name = mem_printf("%s%s", json_str_or(from, "prefix", ""), e->string);
+        if (!check_size(out->bytes_set, err))
+            return false;
         if (!cJSON_IsString(e) || !valid_name(name))
             continue;
         cleanup_free char *decoded = secret ? secret_text(e->valuestring) : NULL;
@@ -319,9 +373,11 @@ bool env_build(const struct downward_source *downward, const cJSON *container,
         }
         if (*name)
             env_set(out, name, final);
+        if (!check_size(out->bytes_set, err))
+            return false;
     }
     for (size_t i = 0; services && i < services->count; i++)
         if (!env_get(out, services->items[i].name))
             env_set(out, services->items[i].name, services->items[i].value);
-    return true;
+    return check_expansions(container, out, err);
 }

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include "common/base/error.h"
+#include "common/base/strmap.h"
 #include "common/pod/kubelet_api.h"
 #include "common/pod/downward.h"
 
@@ -15,6 +16,8 @@ struct env_var {
 struct env_list {
     struct env_var *items;
     size_t count, cap;
+    struct strmap indexes; /* of the items, by name */
+    size_t bytes_set;      /* including values that were replaced */
 };
 void env_list_clear(struct env_list *l);
 #define cleanup_env __attribute__((cleanup(env_list_clear)))
@@ -22,7 +25,7 @@ void env_set(struct env_list *l, const char *name, const char *value); /* replac
 const char *env_get(const struct env_list *l, const char *name);       /* NULL if absent */
 
 /* $(NAME) becomes its value from vars, then from more (may be NULL); unknown names stay as they
- * are; $$ is $. Caller frees. */
+ * are; $$ is $. Caller frees. The result is cut at a size for which env_build() fails. */
 char *env_expand(const char *text, const struct env_list *vars, const struct env_list *more);
 /* For subPathExpr: fails if a variable is undefined or empty, since the path would then be that of
  * a parent directory. */
@@ -32,8 +35,13 @@ char *env_expand_required(const char *text, const struct env_list *vars, struct 
  * name or NULL. */
 void env_add_services(struct env_list *l, const cJSON *service_list, const char *only);
 
+/* The values in a container's `env` as they are written, which is all that a probe's command sees.
+ */
+void env_add_literals(struct env_list *l, const cJSON *container);
+
 /* Everything for one container: envFrom, env, then `services` for names not set yet. An error here
- * is what Kubernetes calls CreateContainerConfigError. */
+ * is what Kubernetes calls CreateContainerConfigError. It also fails if the environment and the
+ * fields that refer to it expand to more than a program can be started with. */
 bool env_build(const struct downward_source *downward, const cJSON *container,
                struct object_cache *objects, const struct env_list *services, struct env_list *out,
                struct error **err);
