@@ -10,6 +10,7 @@
 #include "apiserver/request/query.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/saturate.h"
 #include "common/base/text.h"
 
 #define TOKEN_VERSION "meta.k8s.io/v1"
@@ -105,6 +106,7 @@ bool list_options_parse(const struct httpd_request *http, bool watch, struct lis
     }
     if (!query_int(http, "limit", &o->limit, err) || !query_int(http, "timeoutSeconds", &o->timeout_seconds, err))
         return false;
+    o->timeout_seconds = saturate_seconds(o->timeout_seconds);
     o->bookmarks = query_bool(http, "allowWatchBookmarks");
     o->initial_events = query_bool(http, "sendInitialEvents");
     o->has_initial_events = httpd_query(http, "sendInitialEvents") != NULL;

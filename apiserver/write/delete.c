@@ -18,6 +18,7 @@
 #include "apiserver/write/write.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/saturate.h"
 #include "common/base/timefmt.h"
 
 #define FINALIZER_ORPHAN     "orphan"
@@ -262,12 +263,13 @@ static bool decide_graceful(const struct resource *r, cJSON *object, const struc
             *outcome = DELETE_PENDING;
             return true;
         }
-        set_deletion(object, at / 1000000 - period + grace, grace);
+        set_deletion(object, at / 1000000 - saturate_seconds(period) + saturate_seconds(grace),
+                     grace);
         *outcome = grace > 0 ? DELETE_LATER : DELETE_NOW;
         return true;
     }
     int64_t grace = r->grace_period(object, o->has_grace ? &o->grace : NULL);
-    begin_deletion(object, time_now_seconds() + grace, grace);
+    begin_deletion(object, time_now_seconds() + saturate_seconds(grace), grace);
     *outcome = grace > 0 ? DELETE_LATER : DELETE_NOW;
     return true;
 }

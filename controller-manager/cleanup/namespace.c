@@ -7,6 +7,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/saturate.h"
 #include "common/base/sort.h"
 #include "common/base/strmap.h"
 #include "common/base/text.h"
@@ -156,7 +157,7 @@ static void count_remaining(struct pass *p, const struct api_resource *r)
                 has_finalizers = true;
             }
             int64_t grace = pods ? json_int(item, "metadata.deletionGracePeriodSeconds", 0) : 0;
-            estimate = grace > estimate ? grace : estimate;
+            estimate = grace > estimate ? saturate_seconds(grace) : estimate;
         }
     } while (token);
     if (!n)

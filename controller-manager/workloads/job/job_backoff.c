@@ -2,6 +2,7 @@
 #include <stdbool.h>
 #include <string.h>
 #include "common/base/backoff.h"
+#include "common/base/saturate.h"
 #include "common/json/json_find.h"
 #include "common/linux/clock_jump.h"
 #include "common/json/json.h"
@@ -44,8 +45,8 @@ int64_t pod_finish_time(const cJSON *pod)
         json_time(ready, "lastTransitionTime", 0))
         return json_time(ready, "lastTransitionTime", 0);
     int64_t deleted = json_time(pod, "metadata.deletionTimestamp", 0);
-    return deleted ? deleted - json_int(pod, "metadata.deletionGracePeriodSeconds", 0)
-                   : meta_created(pod);
+    int64_t grace = saturate_seconds(json_int(pod, "metadata.deletionGracePeriodSeconds", 0));
+    return deleted ? deleted - grace : meta_created(pod);
 }
 
 int64_t replacement_delay_ms(int64_t failures, int64_t last_failure, int64_t now)

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/saturate.h"
 #include "common/base/timefmt.h"
 #include "common/program/features.h"
 #include "controller-manager/framework/objects.h"
@@ -50,7 +51,8 @@ int64_t job_deadline_in(const struct job_state *s, int64_t now)
     const cJSON *seconds = json_get(s->spec, "activeDeadlineSeconds");
     if (!seconds || s->suspended)
         return -1;
-    int64_t left = json_time(s->status, "startTime", now) + json_number_int(seconds) - now;
+    int64_t left =
+        json_time(s->status, "startTime", now) + saturate_seconds(json_number_int(seconds)) - now;
     return left > 0 ? left : 0;
 }
 

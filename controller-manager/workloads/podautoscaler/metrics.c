@@ -197,7 +197,7 @@ bool metrics_of_pods(struct kube_client *c, const char *ns, const char *selector
         int64_t seconds = json_int(item, "windowSeconds", json_int(item, "window", 0));
         pod_samples_add(out, json_str_or(item, "describedObject.name", ""),
                         quantity_text_milli(json_str(item, "value")), time_of(item),
-                        seconds ? seconds * 1000000 : DEFAULT_WINDOW_US);
+                        seconds ? saturate_seconds(seconds) * 1000000 : DEFAULT_WINDOW_US);
     }
     return answer;
 }

@@ -3,6 +3,7 @@
  * between its deaths, so its last termination is looked at in every state. */
 #include <signal.h>
 #include "common/base/timefmt.h"
+#include "common/base/saturate.h"
 #include "tools/flow/diagnosis/leads.h"
 #include "tools/flow/path/sockets.h"
 #include "tools/flow/diagnosis/targets.h"
@@ -135,8 +136,9 @@ static bool ended_like_probed(const struct container *container, const cJSON *pr
     int64_t period = json_int(probe, "periodSeconds", 10),
             failures = json_int(probe, "failureThreshold", 3);
     int64_t earliest = json_int(probe, "initialDelaySeconds", 0) + period * (failures - 1);
-    int64_t latest = earliest + 2 * period + failures * json_int(probe, "timeoutSeconds", 1) +
-                     json_int(container->pod, "spec.terminationGracePeriodSeconds", 30);
+    int64_t latest =
+        saturating_add(earliest + 2 * period + failures * json_int(probe, "timeoutSeconds", 1),
+                       json_int(container->pod, "spec.terminationGracePeriodSeconds", 30));
     bool signalled = code == SIGNALLED + SIGKILL || code == SIGNALLED + SIGTERM;
     return probe && lived >= earliest - 1 &&
            (signalled || (lived && lived <= latest && (code == 0 || !is_guess)));

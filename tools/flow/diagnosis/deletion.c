@@ -2,6 +2,7 @@
  * that nobody removes, or a namespace with such an object in it. For Kubernetes' own finalizers it
  * is known what they wait for, and that is examined in turn. */
 #include "common/base/timefmt.h"
+#include "common/base/saturate.h"
 #include "tools/flow/diagnosis/examine.h"
 
 enum { STOP_PATIENCE_SECONDS = 10 };
@@ -122,7 +123,7 @@ static bool check_stopping(struct inquiry *inquiry, const cJSON *pod)
     confirm_field(finding, pod, "metadata.deletionTimestamp");
     if (overdue < 0)
         add_detail(finding, SAY("stopping/grace", ARG(left, time_human_duration(-overdue, left))));
-    if (overdue + grace >= PATIENCE_SECONDS)
+    if (saturating_add(overdue, grace) >= PATIENCE_SECONDS)
         advise(finding, SAY("stopping/slow"));
     return true;
 }
