@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
-#include <limits.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -18,6 +17,7 @@
 #include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/tls/read_ahead.h"
 #include "common/base/timefmt.h"
@@ -158,18 +158,14 @@ enum connection_event connection_wait(const struct connection *c,
     static const short events[] = {POLLIN, POLLOUT, POLLIN | POLLOUT};
     if (direction != CONNECTION_WRITE && connection_has_input(c))
         return CONNECTION_READY;
-    for (;;) {
-        int64_t left = deadline_ms == INT64_MAX ? -1 : deadline_ms - time_monotonic_ms();
-        if (deadline_ms != INT64_MAX && left <= 0)
-            return CONNECTION_TIMEOUT;
-        struct pollfd p[2] = {{.fd = c->fd, .events = events[direction]},
-                              {.fd = wake_fd, .events = POLLIN}};
-        int n = poll(p, wake_fd >= 0 ? 2 : 1, left > INT_MAX ? INT_MAX : (int)left);
-        if (n > 0 && p[1].revents && wake_fd >= 0)
-            return CONNECTION_WOKEN;
-        if (n > 0 || (n < 0 && errno != EINTR))
-            return CONNECTION_READY;
-    }
+    if (deadline_ms != INT64_MAX && time_monotonic_ms() >= deadline_ms)
+        return CONNECTION_TIMEOUT;
+    struct pollfd p[2] = {{.fd = c->fd, .events = events[direction]},
+                          {.fd = wake_fd, .events = POLLIN}};
+    int n = fiber_poll(p, wake_fd >= 0 ? 2 : 1, deadline_ms);
+    if (fiber_is_cancelled() || (n > 0 && p[1].revents))
+        return CONNECTION_WOKEN;
+    return n ? CONNECTION_READY : CONNECTION_TIMEOUT;
 }
 
 void connection_socket_options(int fd)
@@ -233,11 +229,36 @@ static int64_t deadline_of_address(const struct addrinfo *address, int64_t deadl
     return until < deadline_ms ? until : deadline_ms;
 }
 
+struct lookup {
+    const char *host, *port;
+    int flags, result;
+    struct addrinfo *addresses;
+};
+
+static void look_up(void *lookup)
+{
+    struct lookup *l = lookup;
+    struct addrinfo hints = {.ai_flags = l->flags, .ai_socktype = SOCK_STREAM};
+    l->result = getaddrinfo(l->host, l->port, &hints, &l->addresses);
+}
+
+/* Returns getaddrinfo()'s result. Only a name may take time. */
+static int resolve(const char *host, const char *port, int64_t deadline_ms, struct addrinfo **all)
+{
+    struct lookup l = {host, port, .flags = AI_NUMERICHOST};
+    look_up(&l);
+    l.flags = 0;
+    if (l.result && !fiber_call_blocking(look_up, &l, deadline_ms))
+        return EAI_AGAIN;
+    *all = l.addresses;
+    return l.result;
+}
+
 static bool dial(struct connection *c, const char *host, const char *port, const char *shown,
                  int64_t deadline_ms, int wake_fd, struct error **err)
 {
-    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM}, *all = NULL;
-    int rc = getaddrinfo(host, port, &hints, &all);
+    struct addrinfo *all = NULL;
+    int rc = resolve(host, port, deadline_ms, &all);
     if (rc) {
         error_setf(err, "dial tcp: lookup %s: %s", host, gai_strerror(rc));
         return false;
@@ -368,7 +389,7 @@ static bool start_tls(struct connection *c, struct tls_client *t, const char *ho
                        e == CONNECTION_WOKEN ? "canceled" : "timeout");
             return false;
         }
-        if (!gnutls_error_is_fatal(rc))
+        if (!gnutls_error_is_fatal(rc) && fiber_yield())
             continue;
         gnutls_datum_t text = {0};
         if (rc == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR &&

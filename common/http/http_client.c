@@ -1,5 +1,6 @@
 /* The blocking HTTP client: a pool of idle connections, and exchanges that run wholly on the
- * calling thread, with http_parser reading the answer. Only the pool is locked. A connection goes
+ * calling thread or fiber, with http_parser reading the answer.
+ * Only the pool is locked. A connection goes
  * back to it only after a complete answer that allows keep-alive, with no bytes left over. */
 #include "common/http/http_client.h"
 #include <pthread.h>
@@ -8,6 +9,7 @@
 #include <string.h>
 #include <strings.h>
 #include "common/http/http_reader.h"
+#include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 
@@ -378,8 +380,11 @@ static bool parse_response_bytes(struct exchange *x, const char *bytes, size_t l
 
 /* Reads what there is. False as parse_response_bytes(); *more: there may be more to read at once.
  */
-static bool read_some(struct exchange *x, bool *more, struct error **err)
+/* Not inlined, so that a waiting fiber does not keep the buffer. */
+static __attribute__((noinline)) bool read_some(struct exchange *x, bool *more, struct error **err)
 {
+    if (!fiber_yield())
+        return failed(x, HTTP_STOPPED, err, "request canceled");
     char bytes[READ_SIZE];
     ssize_t n = connection_read(x->to, bytes, sizeof bytes);
     *more = n == sizeof bytes;

@@ -90,6 +90,8 @@ static void look_at(struct httpd_loop *l, struct httpd_connection *c, uint32_t e
         adopt(l, c);
     pthread_mutex_lock(&c->mutex);
     bool ours = is_ours(c);
+    if (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR))
+        httpd_note_abandoned(&c->http1.response);
     events |= c->missed;
     c->missed = ours ? 0 : events;
     pthread_mutex_unlock(&c->mutex);

@@ -64,7 +64,8 @@ void http2_exchange_reset(struct http2_exchange *x)
     x->id = 0;
 }
 
-/* Takes the exchange off the `ready` list. Returns false while a handler has it. */
+/* Takes the exchange off the `ready` list. Returns false while a handler has it; that handler is
+ * notified if the stream has been closed. */
 static bool unschedule(struct http2_exchange *x)
 {
     struct http2_session *s = x->session;
@@ -73,6 +74,8 @@ static bool unschedule(struct http2_exchange *x)
         TAILQ_REMOVE(&s->ready, x, in_ready);
     x->is_ready = false;
     bool is_ours = x->state != EXCHANGE_HANDLING || x->is_answered;
+    if (!x->id)
+        httpd_note_abandoned(&x->response);
     pthread_mutex_unlock(&s->connection->mutex);
     return is_ours;
 }

@@ -6,6 +6,7 @@
  *   httpd_answer.c       the same for responses (httpd_response.h)
  *   httpd_stream.c       streams of unknown length    httpd_messages.c   the same as a WebSocket
  *   httpd_upgrade.c      connections that become tunnels
+ *   httpd_waiting.c      handlers that wait for another server
  *   httpd_budget.c       the limit on the memory that all clients hold together
  *   httpd_http1_*.c      HTTP/1.1
  *   httpd_http2.h        HTTP/2
@@ -25,6 +26,7 @@
 #include <time.h>
 #include <sys/queue.h>
 #include "common/base/buf.h"
+#include "common/base/fiber.h"
 #include "common/http/http_reader.h"
 #include "common/http/httpd.h"
 #include "common/http/httpd_response.h"
@@ -262,6 +264,10 @@ bool httpd_budget_charge(struct httpd_request *r);
 /* The memory that a request holds. */
 size_t httpd_request_bytes(const struct httpd_request *r);
 
+/* --- httpd_waiting.c --- */
+/* The client no longer waits for this response. Call it with the connection's mutex held. */
+void httpd_note_abandoned(struct httpd_response *response);
+
 /* --- httpd_answer.c --- */
 /* Completes the response, whose body or stream has been set, except for sending it. */
 void httpd_complete_response(struct httpd_request *r, int status, const char *content_type);
@@ -297,10 +303,10 @@ struct httpd_stream {
     int refs;                        /* under the mutex: the owner's and the sender's */
     struct httpd_response *response; /* NULL: over, or messages of a WebSocket */
     pthread_mutex_t mutex;
-    pthread_cond_t told; /* gone() has returned; room in the queue; dead */
+    struct fiber_cond told; /* gone() has returned; room in the queue; dead */
     struct chunk *head, *tail;
     size_t offset; /* of head, already sent */
-    size_t queued, max_queued;
+    size_t queued, max_queued, chunk_count;
     uint64_t sent;
     struct httpd_reader reader;
     bool ended; /* by the owner */
@@ -309,10 +315,10 @@ struct httpd_stream {
     pthread_t teller;
     void (*gone)(void *);
     void *userdata;
-    /* Messages of a WebSocket: a thread of its own has the connection. */
+    /* Messages of a WebSocket: a fiber of its own has the connection. */
     struct httpd_upgrade *upgrade;
     enum httpd_messages messages;
-    int wake_fd; /* -1: an answer in chunks */
+    struct fiber *sender; /* under the mutex; NULL unless it is running */
 };
 struct httpd_stream *httpd_stream_new(size_t max_queued, void (*gone)(void *), void *userdata);
 /* All that is queued; with the mutex held. */

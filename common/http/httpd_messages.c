@@ -1,15 +1,12 @@
-/* Streams sent as WebSocket messages. Writers fill the same queue as for a chunked answer; a thread
+/* Streams sent as WebSocket messages. Writers fill the same queue as for a chunked answer; a fiber
  * of the stream's own has the upgraded connection, frames what is queued and sends it. It also
  * answers pings and close frames; the client's messages are dropped. */
 #include <poll.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 #include "common/base/buf.h"
 #include "common/http/httpd_internal.h"
 #include "common/base/mem.h"
-#include "common/base/thread.h"
 #include "common/http/websocket.h"
 
 enum { AHEAD_MAX = 64 * 1024, STATUS_NORMAL = 1000 };
@@ -68,7 +65,7 @@ static void take_chunks(struct sender *x)
     struct chunk *all = full ? NULL : httpd_stream_take(s);
     bool ended = s->ended && !full;
     if (all)
-        pthread_cond_broadcast(&s->told);
+        fiber_cond_broadcast(&s->told);
     pthread_mutex_unlock(&s->mutex);
     for (const struct chunk *c = all; c; c = c->next)
         add_chunk(x, c);
@@ -94,7 +91,7 @@ static bool send_some(struct sender *x)
         x->sent += x->over ? 0 : (size_t)n;
     }
     x->sent = 0;
-    buf_clear(&x->out);
+    buf_free(&x->out);
     return true;
 }
 
@@ -106,7 +103,7 @@ static void ignore(void *ctx, const void *p, size_t n, bool begins)
 static void receive(struct sender *x)
 {
     char bytes[4096];
-    while (!x->over) {
+    while (!x->over && fiber_yield()) {
         ssize_t n = httpd_upgrade_read(x->stream->upgrade, bytes, sizeof bytes);
         if (n == HTTPD_UPGRADE_LATER)
             return;
@@ -125,11 +122,14 @@ static void receive(struct sender *x)
     }
 }
 
-static void *run_sender(void *arg)
+static void run_sender(void *arg)
 {
     struct sender x = {.stream = arg};
     struct httpd_stream *s = x.stream;
     struct httpd_upgrade *u = s->upgrade;
+    pthread_mutex_lock(&s->mutex);
+    s->sender = fiber_current();
+    pthread_mutex_unlock(&s->mutex);
     x.over = !u;
     if (s->messages != HTTPD_LINES)
         websocket_frame(&x.out, s->messages == HTTPD_BINARY ? WEBSOCKET_BINARY : WEBSOCKET_TEXT, "",
@@ -143,19 +143,14 @@ static void *run_sender(void *arg)
             break;
         if (all && was_full)
             continue; /* the queue was left alone, and its wake-up may be spent */
-        struct pollfd p[] = {{.fd = httpd_upgrade_fd(u), .events = POLLIN | (all ? 0 : POLLOUT)},
-                             {.fd = s->wake_fd, .events = POLLIN}};
-        poll(p, 2, -1);
-        uint64_t count;
-        if (p[1].revents && read(s->wake_fd, &count, sizeof count) < 0)
-            continue; /* nothing was there */
+        struct pollfd p = {.fd = httpd_upgrade_fd(u), .events = POLLIN | (all ? 0 : POLLOUT)};
+        fiber_suspend(&p, 1, INT64_MAX);
     }
     buf_free(&x.message);
     buf_free(&x.out);
     httpd_stream_over(s); /* before the end of the upgrade, for which a stopping server waits */
     if (u)
         httpd_upgrade_end(u);
-    return NULL;
 }
 
 struct httpd_stream *httpd_messages_start(struct httpd_request *r, enum httpd_messages messages,
@@ -164,7 +159,6 @@ struct httpd_stream *httpd_messages_start(struct httpd_request *r, enum httpd_me
 {
     struct httpd_stream *s = httpd_stream_new(max_queued, gone, userdata);
     s->messages = messages;
-    s->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     cleanup_buf struct buf accept = {0};
     const char *key = httpd_header(r, "Sec-WebSocket-Key");
     websocket_accept(&accept, key ? key : "");
@@ -173,10 +167,7 @@ struct httpd_stream *httpd_messages_start(struct httpd_request *r, enum httpd_me
     if (protocol)
         httpd_add_header(r, "Sec-WebSocket-Protocol", protocol);
     s->upgrade = httpd_upgrade(r); /* NULL: the client left */
-    pthread_t thread;
-    if (s->wake_fd >= 0 && thread_start(&thread, run_sender, s)) {
-        pthread_detach(thread);
-    } else {
+    if (!fiber_start(run_sender, s)) {
         struct httpd_upgrade *u = s->upgrade;
         httpd_stream_over(s);
         if (u)

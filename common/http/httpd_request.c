@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "common/http/httpd_internal.h"
+#include "common/http/httpd_waiting.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 
@@ -179,7 +180,9 @@ void httpd_request_free(struct httpd_request *r)
     if (!r)
         return;
     if (r->charged)
-        atomic_fetch_sub(&r->connection->loop->server->handled_bytes, r->charged);
+        httpd_leave_budget(r);
+    if (r->response->abandoned)
+        httpd_on_abandoned(r, NULL, NULL);
     buf_free(&r->text);
     free(r->headers);
     free(r->decoded);

@@ -29,6 +29,10 @@ struct httpd_response {
     struct buf fields; /* read them with httpd_next_field() */
     struct httpd_body body;
     struct httpd_stream *stream; /* the body, if its length is unknown */
+    /* Under the connection's mutex; see httpd_on_abandoned(). */
+    bool is_abandoned;
+    void (*abandoned)(void *userdata);
+    void *abandoned_userdata;
 };
 
 /* What a protocol does with a response. All three are called from any thread. */

@@ -3,10 +3,9 @@
  * the queue kills the stream. Owner and connection each hold a reference; the last one frees it. */
 #include <assert.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 #include "common/http/httpd_internal.h"
+#include "common/http/httpd_waiting.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
@@ -31,7 +30,7 @@ struct chunk *httpd_stream_take(struct httpd_stream *s)
 {
     struct chunk *c = s->head;
     s->head = s->tail = NULL;
-    s->queued = s->offset = 0;
+    s->queued = s->offset = s->chunk_count = 0;
     return c;
 }
 
@@ -44,18 +43,16 @@ static void unref_locked(struct httpd_stream *s)
     if (!last)
         return;
     httpd_chunks_free(queue);
-    pthread_cond_destroy(&s->told);
+    pthread_cond_destroy(&s->told.threads);
     pthread_mutex_destroy(&s->mutex);
-    if (s->wake_fd >= 0)
-        close(s->wake_fd);
     free(s);
 }
 
 /* With the mutex held. */
 static void wake(struct httpd_stream *s)
 {
-    if (s->wake_fd >= 0)
-        eventfd_write(s->wake_fd, 1);
+    if (s->sender)
+        fiber_wake(s->sender);
     if (s->response)
         s->response->protocol->wake(s->response);
 }
@@ -76,6 +73,7 @@ static size_t take_bytes(struct httpd_stream *s, char *out, size_t max, struct c
         if (s->offset < c->len)
             break;
         s->head = c->next;
+        s->chunk_count--;
         if (!s->head)
             s->tail = NULL;
         s->offset = 0;
@@ -86,7 +84,7 @@ static size_t take_bytes(struct httpd_stream *s, char *out, size_t max, struct c
     if (!s->head)
         s->reader.kept_up_ms = 0;
     if (n)
-        pthread_cond_broadcast(&s->told);
+        fiber_cond_broadcast(&s->told);
     return n;
 }
 
@@ -113,8 +111,9 @@ void httpd_stream_over(struct httpd_stream *s)
 {
     pthread_mutex_lock(&s->mutex);
     s->response = NULL;
+    s->sender = NULL;
     s->dead = true;
-    pthread_cond_broadcast(&s->told);
+    fiber_cond_broadcast(&s->told);
     struct chunk *queue = httpd_stream_take(s);
     bool tell = !s->ended && s->gone;
     if (tell) {
@@ -127,7 +126,7 @@ void httpd_stream_over(struct httpd_stream *s)
         s->gone(s->userdata);
     pthread_mutex_lock(&s->mutex);
     s->telling = false;
-    pthread_cond_broadcast(&s->told);
+    fiber_cond_broadcast(&s->told);
     unref_locked(s);
 }
 
@@ -140,9 +139,8 @@ struct httpd_stream *httpd_stream_new(size_t max_queued, void (*gone)(void *), v
     s->max_queued = max_queued;
     s->gone = gone;
     s->userdata = userdata;
-    s->wake_fd = -1;
     pthread_mutex_init(&s->mutex, NULL);
-    thread_cond_init(&s->told);
+    thread_cond_init(&s->told.threads);
     return s;
 }
 
@@ -160,6 +158,23 @@ struct httpd_stream *httpd_stream_start(struct httpd_request *r, int status,
     return s;
 }
 
+/* With the mutex held. Returns what was queued. */
+static struct chunk *cut_off(struct httpd_stream *s)
+{
+    s->dead = true;
+    fiber_cond_broadcast(&s->told);
+    wake(s);
+    return httpd_stream_take(s);
+}
+
+void httpd_stream_cut_off(struct httpd_stream *s)
+{
+    pthread_mutex_lock(&s->mutex);
+    struct chunk *lost = cut_off(s);
+    pthread_mutex_unlock(&s->mutex);
+    httpd_chunks_free(lost);
+}
+
 static bool enqueue(struct httpd_stream *s, struct chunk *c)
 {
     pthread_mutex_lock(&s->mutex);
@@ -168,10 +183,7 @@ static bool enqueue(struct httpd_stream *s, struct chunk *c)
     bool ok = !s->dead;
     if (ok && s->queued + c->len > s->max_queued) {
         ok = false;
-        lost = httpd_stream_take(s);
-        s->dead = true;
-        pthread_cond_broadcast(&s->told);
-        wake(s);
+        lost = cut_off(s);
     }
     if (ok && c->len) {
         if (s->tail)
@@ -180,6 +192,7 @@ static bool enqueue(struct httpd_stream *s, struct chunk *c)
             s->head = c;
         s->tail = c;
         s->queued += c->len;
+        s->chunk_count++;
         if (s->response)
             httpd_budget_note_growth(s->response->connection->loop, c->len);
         wake(s);
@@ -205,9 +218,12 @@ bool httpd_stream_write(struct httpd_stream *s, const void *p, size_t n)
 bool httpd_stream_write_wait(struct httpd_stream *s, const void *p, size_t n)
 {
     pthread_mutex_lock(&s->mutex);
-    while (!s->dead && s->queued && s->queued + n > s->max_queued)
-        pthread_cond_wait(&s->told, &s->mutex);
-    bool ok = !s->dead;
+    bool ok = true;
+    /* The chunks count too, or a million single bytes would hold fifty times as much memory. */
+    while (ok && !s->dead && s->queued &&
+           s->queued + s->chunk_count * sizeof(struct chunk) + n > s->max_queued)
+        ok = fiber_cond_wait(&s->told, &s->mutex, INT64_MAX);
+    ok &= !s->dead;
     pthread_mutex_unlock(&s->mutex);
     return ok && httpd_stream_write(s, p, n);
 }
@@ -216,7 +232,7 @@ bool httpd_stream_wait_below(struct httpd_stream *s, size_t bytes, int64_t until
 {
     pthread_mutex_lock(&s->mutex);
     while (!s->dead && s->queued >= bytes && time_monotonic_ms() < until_ms)
-        thread_cond_wait_until(&s->told, &s->mutex, until_ms);
+        thread_cond_wait_until(&s->told.threads, &s->mutex, until_ms);
     bool below = s->queued < bytes;
     pthread_mutex_unlock(&s->mutex);
     return below;
@@ -238,6 +254,6 @@ void httpd_stream_end(struct httpd_stream *s)
     wake(s);
     /* The owner frees what gone() uses next. */
     while (s->telling && !pthread_equal(s->teller, pthread_self()))
-        pthread_cond_wait(&s->told, &s->mutex);
+        pthread_cond_wait(&s->told.threads, &s->mutex);
     unref_locked(s);
 }

@@ -72,9 +72,8 @@ ssize_t httpd_upgrade_write(struct httpd_upgrade *u, const void *p, size_t len)
 
 static bool wait_for(int fd, short events, int64_t deadline)
 {
-    int64_t left = deadline - time_monotonic_ms();
     struct pollfd p = {.fd = fd, .events = events};
-    return left > 0 && poll(&p, 1, (int)left) != 0;
+    return time_monotonic_ms() < deadline && fiber_poll(&p, 1, deadline) > 0;
 }
 
 static bool write_all(struct httpd_upgrade *u, const char *p, size_t len, int64_t deadline)

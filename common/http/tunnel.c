@@ -3,7 +3,6 @@
  * A side is read only when its earlier bytes are written, so a slow receiver slows the sender. */
 #include "common/http/tunnel.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include <sys/socket.h>
 
 #include "common/base/buf.h"
+#include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/http/websocket.h"
@@ -264,7 +264,7 @@ struct relay {
     struct tunnel *t;
     struct httpd_upgrade *client;
     struct flow up, down;
-    char piece[PIECE];
+    bool client_hung_up; /* although not all that it sent has been read */
 };
 
 static bool waits(const struct flow *f)
@@ -318,15 +318,15 @@ static bool wants(const struct relay *r, const struct flow *f)
     return !waits(f) && !f->ended && (f != &r->up || !c || !c->is_ready || c->is_ready(c));
 }
 
-/* More from the source of f. */
-static bool fetch(struct relay *r, struct flow *f)
+/* More from the source of f. Not inlined, so that a waiting fiber does not keep the buffer. */
+static __attribute__((noinline)) bool fetch(struct relay *r, struct flow *f)
 {
     bool up = f == &r->up;
     size_t n = 0;
-    enum io io =
-        up ? client_read(r->client, r->piece, PIECE, &n) : upstream_read(r->t, r->piece, PIECE, &n);
+    char piece[PIECE];
+    enum io io = up ? client_read(r->client, piece, PIECE, &n) : upstream_read(r->t, piece, PIECE, &n);
     f->ended = io == IO_ENDED;
-    (up ? take_up : take_down)(r, r->piece, n);
+    (up ? take_up : take_down)(r, piece, n);
     return io != IO_LATER;
 }
 
@@ -349,7 +349,7 @@ static bool advance(struct relay *r, struct flow *f, bool *over)
         *over |= (!up && io == IO_ENDED) || f->out.len - f->at > WAITING_MAX;
     }
     if (f->at && !waits(f)) {
-        buf_clear(&f->out);
+        buf_free(&f->out);
         f->at = 0;
     }
     *over |= f->ended && !waits(f);
@@ -360,15 +360,16 @@ static bool advance(struct relay *r, struct flow *f, bool *over)
  * to hear no more; what is under way from him is still passed on. */
 static void relay_run(struct relay *r)
 {
-    for (bool over = false; !over;) {
+    for (bool over = false; !over && fiber_yield();) {
         bool moved = advance(r, &r->up, &over);
         moved |= advance(r, &r->down, &over);
         if (moved || over)
             continue;
-        bool ending = r->up.ended || r->down.ended;
+        bool ending = r->up.ended || r->down.ended || r->client_hung_up;
         struct pollfd p[2] = {
             {.fd = httpd_upgrade_fd(r->client),
-             .events = (short)((wants(r, &r->up) ? POLLIN : 0) | (waits(&r->down) ? POLLOUT : 0))},
+             .events = (short)((wants(r, &r->up) ? POLLIN : 0) | (waits(&r->down) ? POLLOUT : 0) |
+                               (r->client_hung_up ? 0 : POLLRDHUP))},
             {.fd = connection_fd(r->t->to),
              .events =
                  (short)((wants(r, &r->down) ? POLLIN : 0) | (waits(&r->up) ? POLLOUT : 0))},
@@ -377,9 +378,9 @@ static void relay_run(struct relay *r)
              i++) /* a hang-up would be told for ever to who waits for the other */
             if (!p[i].events)
                 p[i].fd = -1;
-        int rc = poll(p, 2, ending ? LAST_WORDS_MS : -1);
-        if (rc == 0 || (rc < 0 && errno != EINTR))
+        if (fiber_poll(p, 2, ending ? time_monotonic_ms() + LAST_WORDS_MS : INT64_MAX) <= 0)
             return;
+        r->client_hung_up |= (p[0].revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
     }
 }
 

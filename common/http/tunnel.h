@@ -1,6 +1,7 @@
 /* Byte tunnels: a request to upgrade (exec, attach, port-forward) is replayed to another server,
  * and once that agrees, bytes go both ways until either side ends. What the bytes mean (SPDY,
- * WebSocket) is between the two ends. Blocking: for a thread of its own. */
+ * WebSocket) is between the two ends. The functions wait: call them on a fiber
+ * (common/base/fiber.h), or on a thread of their own. */
 #pragma once
 #include <stdbool.h>
 #include "common/base/buf.h"
