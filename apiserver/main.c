@@ -32,6 +32,7 @@
 #include "apiserver/server/cert_dir.h"
 #include "apiserver/server/endpoint_address.h"
 #include "apiserver/server/flow_route.h"
+#include "apiserver/server/shutdown.h"
 #include "apiserver/storage/deferred.h"
 #include "apiserver/storage/prefix.h"
 #include "apiserver/storage/store_check.h"
@@ -367,7 +368,7 @@ static void probe_storage(void *storage)
     storage_wait_ready(storage, 0);
 }
 
-static bool run_apiserver(struct options *o, struct error **err)
+static bool run_apiserver(struct options *o, bool *is_still_busy, struct error **err)
 {
     validate_only |= o->validate_store || o->print_encryption;
     if (!o->tls_cert &&
@@ -450,10 +451,7 @@ static bool run_apiserver(struct options *o, struct error **err)
     service_watchdog_set_probe(probe_storage, server.storage);
     component_wait();
     log_info("Stopping");
-    server_stop(&server);
-    audit_stop();
-    tracing_stop();
-    write_spans_stop();
+    *is_still_busy = !shutdown_run(&server);
     return true;
 }
 
@@ -476,7 +474,8 @@ int main(int argc, char **argv)
     kinds_register();
     if (o.metrics_api)
         kinds_register_metrics();
-    if (!availability_check(&err) || !run_apiserver(&o, &err)) {
+    bool is_still_busy = false;
+    if (!availability_check(&err) || !run_apiserver(&o, &is_still_busy, &err)) {
         if (o.validate_store)
             fprintf(stderr, "%s\n", error_message(err));
         else
@@ -484,5 +483,7 @@ int main(int argc, char **argv)
         test_report_failed_start("apiserver", err);
         return 1;
     }
+    if (is_still_busy)
+        _exit(0); /* exit() would tear down libraries that other threads are using */
     return 0;
 }

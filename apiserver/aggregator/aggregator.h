@@ -11,9 +11,10 @@ void aggregator_write_metrics(struct storage *storage, struct buf *out);
 
 /* Is this request for another server? I/O thread; one atomic load while there is none. */
 bool aggregator_takes(const struct api_request *req);
-/* Passes it on in the name of req->user, and answers. Blocks as long as the answer lasts. */
+/* Sets req->relay to pass it on in the name of req->user, or refuses it. May wait for the store. */
 void aggregator_forward(struct api_request *req);
-/* The same for any server that trusts the X-Remote- headers. The route needs only its server,
- * backend and timeout. It answers, or leaves that to the caller with an error. */
+/* Passes a request on to any server that trusts the X-Remote- headers, and waits until the answer
+ * has ended. The route needs only its server, backend and timeout. It answers, or leaves that to
+ * the caller with an error. */
 void aggregator_forward_as_user(struct api_request *req, struct proxy_route route,
                                 struct error **err);

@@ -9,7 +9,7 @@
 #include "common/testing/variables.h"
 
 /* ANSWER_MS is the default of --request-timeout. */
-enum { FORWARDING_MAX = 128, ANSWER_MS = 60000 };
+enum { ANSWER_MS = 60000 };
 
 bool aggregator_takes(const struct api_request *req)
 {
@@ -85,8 +85,33 @@ void aggregator_forward_as_user(struct api_request *req, struct proxy_route rout
     proxy_forward(req, &route);
 }
 
-/* Answers, or leaves that to the caller with an error. */
-static void forward_to(const struct remote_api *r, struct api_request *req, struct error **err)
+struct remote_relay {
+    struct remote_api *remote; /* held */
+    char *server;
+};
+
+static void free_remote_relay(void *data)
+{
+    struct remote_relay *relay = data;
+    remote_cleanup(&relay->remote);
+    free(relay->server);
+    free(relay);
+}
+
+static void run_remote_relay(struct api_request *req, void *data)
+{
+    const struct remote_relay *relay = data;
+    bool may_last = !strcmp(req->info.verb, "watch") || *req->info.subresource;
+    struct proxy_route route = {.server = relay->server,
+                                .backend = &relay->remote->backend,
+                                .timeout_ms = may_last ? 0 : ANSWER_MS};
+    cleanup_error struct error *err = NULL;
+    aggregator_forward_as_user(req, route, &err);
+    if (err)
+        api_reply_error(req, err);
+}
+
+static void prepare_relay(struct remote_api *r, struct api_request *req, struct error **err)
 {
     cleanup_error struct error *why = NULL;
     bool is_available = r && (r->answers || r->said_available);
@@ -97,26 +122,19 @@ static void forward_to(const struct remote_api *r, struct api_request *req, stru
                                       : "the server is currently unable to handle the request");
         return;
     }
-    bool may_last = !strcmp(req->info.verb, "watch") || *req->info.subresource;
-    struct proxy_route route = {
-        .server = server, .backend = &r->backend, .timeout_ms = may_last ? 0 : ANSWER_MS};
-    aggregator_forward_as_user(req, route, err);
+    struct remote_relay relay = {remote_hold(r), mem_strdup(server)};
+    req->relay =
+        (struct api_relay){run_remote_relay, mem_dup(&relay, sizeof relay), free_remote_relay};
 }
 
 void aggregator_forward(struct api_request *req)
 {
     cleanup_remote struct remote_api *r = remote_find_version(req->info.group, req->info.version);
     cleanup_error struct error *err = NULL;
-    if (r && atomic_fetch_add(&r->forwarding, 1) >= FORWARDING_MAX) {
-        error_set(&err, 429, "TooManyRequests", "too many requests are waiting for %s", r->name);
-        err->details = mem_strdup("{\"retryAfterSeconds\":1}");
-    } else if ((!r && remote_displaces(req->info.path)) || path_has_dot_segment(req->info.rest)) {
+    if ((!r && remote_displaces(req->info.path)) || path_has_dot_segment(req->info.rest))
         api_error_unknown_path(&err); /* dot segments could lead out of what was authorized */
-    } else {
-        forward_to(r, req, &err);
-    }
-    if (r)
-        atomic_fetch_sub(&r->forwarding, 1);
+    else
+        prepare_relay(r, req, &err);
     if (err)
         api_reply_error(req, err);
 }

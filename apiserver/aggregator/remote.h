@@ -22,7 +22,6 @@ struct remote_api {
     struct storage *storage;
     atomic_bool answers;        /* when this apiserver last asked */
     atomic_bool said_available; /* by the object's status, which any apiserver may have written */
-    atomic_int forwarding;      /* requests under way */
 
     pthread_mutex_t mutex; /* guards what follows */
     pthread_cond_t wake;

@@ -188,10 +188,15 @@ bool audit_start(const struct audit_options *o, struct error **err)
     return (!o->log_path || start_log(o, err)) && (!o->webhook_file || start_webhook(o, err));
 }
 
-void audit_stop(void)
+void audit_flush(void)
 {
     for (size_t i = 0; i < BACKENDS; i++)
         batcher_stop(audit.backends[i].batcher);
+}
+
+void audit_stop(void)
+{
+    audit_flush();
     audit_log_close(audit.log);
 }
 

@@ -7,6 +7,8 @@
 bool audit_start(const struct audit_options *o, struct error **err);
 /* Delivers what is buffered. */
 void audit_stop(void);
+/* In place of that while requests are still running: their later events are lost. */
+void audit_flush(void);
 
 enum audit_stage { AUDIT_REQUEST_RECEIVED, AUDIT_RESPONSE_STARTED, AUDIT_RESPONSE_COMPLETE };
 

@@ -4,14 +4,15 @@
 #include "common/api/node_labels.h"
 #include "common/api/node_nat.h"
 #include "common/json/json.h"
+#include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/base/names.h"
+#include "common/http/httpd_waiting.h"
 #include "common/testing/variables.h"
 #include <pthread.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
+#include <sys/param.h>
 
-enum { QUEUE_MAX = 1 << 20 };
+enum { QUEUE_MAX = 64 << 10 }; /* bytes that a client may be behind its backend */
 
 /* The process's own: made once, out of flags that never change. */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -42,45 +43,45 @@ const struct backend *backend_others(void)
     return ensure_backend_client(&others, NULL, NULL, NULL);
 }
 
-static void client_gone(void *userdata)
+/* Without a fiber, the exchange ends with its next write or its time limit. */
+static void client_gone(void *fiber)
 {
-    const struct passage *p = userdata;
-    eventfd_write(p->gone_fd, 1);
+    if (fiber)
+        fiber_cancel(fiber);
 }
 
 bool passage_exchange(struct passage *p, const struct backend *b, struct http_request *q,
                       struct http_response *r, struct error **err)
 {
-    p->gone_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (p->gone_fd < 0) {
-        error_setf(err, "too many open files");
-        return false;
-    }
-    q->wake_fd = p->gone_fd;
     q->connect_timeout_ms = BACKEND_CONNECT_MS;
     bool ok = http_exchange(b->http, q, r, err);
-    if (p->stream && p->end)
+    if (!p->stream)
+        return ok;
+    if (p->end)
         p->end(p);
-    if (p->stream)
-        httpd_stream_end(p->stream);
-    close(p->gone_fd);
+    if (!ok && fiber_is_cancelled())
+        httpd_stream_cut_off(p->stream);
+    httpd_stream_end(p->stream);
     return ok;
 }
 
 void passage_start(struct passage *p, struct httpd_request *http, int status, const char *type)
 {
-    p->stream = httpd_stream_start(http, status, type, QUEUE_MAX, client_gone, p);
+    p->stream = httpd_stream_start(http, status, type, QUEUE_MAX, client_gone, fiber_current());
 }
 
 void passage_start_messages(struct passage *p, struct httpd_request *http,
                             enum httpd_messages messages, const char *protocol)
 {
-    p->stream = httpd_messages_start(http, messages, protocol, QUEUE_MAX, client_gone, p);
+    p->stream = httpd_messages_start(http, messages, protocol, QUEUE_MAX, client_gone, fiber_current());
 }
 
 bool passage_write(struct passage *p, const char *bytes, size_t len)
 {
-    return httpd_stream_write_wait(p->stream, bytes, len);
+    for (size_t at = 0; at < len; at += QUEUE_MAX)
+        if (!httpd_stream_write_wait(p->stream, bytes + at, MIN(len - at, (size_t)QUEUE_MAX)))
+            return false;
+    return true;
 }
 
 /* A node writes its own addresses. With other characters, one could add a path or a header to the

@@ -19,16 +19,15 @@ char *backend_kubelet_url(struct storage *storage, const char *node_name, struct
 /* Anybody else, who is told nothing and not checked. */
 const struct backend *backend_others(void);
 
-/* An answer on its way to the client. The calling thread is blocked all the while: a client that
- * reads slowly slows the backend down, and one that is gone ends the exchange. */
+/* An answer on its way to the client, on a relay's fiber (request/request.h). A client that reads
+ * slowly slows the backend down, and one that leaves cancels the fiber. */
 struct passage {
     struct api_request *req;
     struct httpd_stream *stream;    /* NULL until passage_start() */
-    int gone_fd;                    /* set by passage_exchange() */
     void (*end)(struct passage *p); /* may write the last bytes; or NULL */
 };
-/* http_exchange() with q->wake_fd set here. Its callbacks may start the client's answer and write
- * to it; what was started has been ended when this returns. */
+/* http_exchange(), whose callbacks may start the client's answer and write to it. What was started
+ * has been ended when this returns. */
 bool passage_exchange(struct passage *p, const struct backend *b, struct http_request *q,
                       struct http_response *r, struct error **err);
 /* http: from api_answered(). type may be NULL. */

@@ -3,9 +3,10 @@
 #include "apiserver/backend/node_tunnels.h"
 #include <poll.h>
 #include <string.h>
+#include <unistd.h>
+#include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
-#include "common/base/thread.h"
 #include "common/base/timefmt.h"
 
 enum { SOCKETS_MAX = 8, SWEEP_MS = 5 * 60 * 1000 };
@@ -17,7 +18,7 @@ struct tunnels {
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t added = PTHREAD_COND_INITIALIZER;
+static struct fiber_cond added = {.threads = PTHREAD_COND_INITIALIZER};
 static struct strmap nodes; /* name -> struct tunnels */
 static int64_t next_sweep_ms;
 
@@ -67,7 +68,7 @@ void node_tunnels_add(const char *node, int fd)
         memmove(t->sockets, t->sockets + 1, --t->count * sizeof *t->sockets);
     }
     t->sockets[t->count++] = fd;
-    pthread_cond_broadcast(&added);
+    fiber_cond_broadcast(&added);
     pthread_mutex_unlock(&lock);
 }
 
@@ -106,7 +107,7 @@ bool node_tunnels_take(const char *host, int64_t deadline_ms, int *fd, struct er
     const struct tunnels *t = strmap_get(&nodes, host);
     bool is_expected = t && t->expected_until_ms, in_time = true;
     while (is_expected && in_time && !take_newest(host, fd))
-        in_time = thread_cond_wait_until(&added, &lock, deadline_ms);
+        in_time = fiber_cond_wait(&added, &lock, deadline_ms);
     pthread_mutex_unlock(&lock);
     if (!in_time)
         error_setf(err, "the node %s is behind NAT and has not connected to this API server", host);

@@ -59,6 +59,15 @@ struct api_config {
     int64_t max_token_ms; /* the longest validity of a ServiceAccount token; 0: no limit */
 };
 
+/* The part of a request that waits for a backend. A handler sets it instead of answering. run() is
+ * then called on a fiber (common/base/fiber.h) and must answer; it must not call the store. */
+struct api_request;
+struct api_relay {
+    void (*run)(struct api_request *req, void *data);
+    void *data;
+    void (*free_data)(void *data); /* called when the request is done */
+};
+
 struct api_request {
     struct httpd_request *http; /* NULL once answered: take what you need before */
     struct storage *storage;
@@ -84,6 +93,7 @@ struct api_request {
     void (*on_body)(struct api_request *req, const char *text, size_t len);
     bool shows_body; /* on_body needs all answers, also those that are sent from shared bytes */
     int status;      /* of the answer, for metrics */
+    struct api_relay relay;
 };
 
 /* A request for a resource, as handlers get it. */

@@ -14,7 +14,8 @@
 #include "apiserver/server/faulty_request.h"
 #include "apiserver/server/flow_route.h"
 #include "apiserver/server/nat_route.h"
-#include "apiserver/server/server.h"
+#include "apiserver/server/relays.h"
+#include "apiserver/server/shares.h"
 #include "apiserver/storage/deferred.h"
 #include "apiserver/tracing/writes.h"
 #include "apiserver/write/write.h"
@@ -65,13 +66,18 @@ static void audit_answer(struct server_request *q)
     httpd_hold_answer(req->http, finish_audit, q);
 }
 
+void request_leave_seats(struct server_request *q)
+{
+    if (q->ticket.schema) {
+        flowcontrol_add_headers(&q->ticket, q->pub.http);
+        flowcontrol_leave(&q->ticket);
+    }
+}
+
 static void note_answer(struct api_request *req)
 {
     struct server_request *q = (struct server_request *)req;
-    if (q->ticket.schema) {
-        flowcontrol_add_headers(&q->ticket, req->http);
-        flowcontrol_leave(&q->ticket);
-    }
+    request_leave_seats(q);
     if (q->audit)
         audit_answer(q);
     if (q->reply_delay_ms) /* in place of the audit log's hold; request_done() finishes that */
@@ -97,6 +103,10 @@ void request_done(struct server_request *q)
         health_under_way(q->counted, -1);
     if (q->state_free)
         q->state_free(q->state);
+    if (q->pub.relay.run)
+        q->pub.relay.free_data(q->pub.relay.data);
+    share_release(q->stream_share);
+    share_release(q->body_share);
     resource_release(q->pub.resource);
     request_info_clear(&q->pub.info);
     api_user_clear(&q->pub.user);
@@ -187,19 +197,19 @@ static void run_handler(struct server_request *q)
     json_arena_leave();
     write_spans_set_request(NULL);
     outbound_set_traceparent(NULL);
-    if (q->pub.http) {
+    if (q->pub.http && !q->pub.relay.run) {
         cleanup_error struct error *err = NULL;
         error_setf(&err, "nobody answered %s %s", q->pub.info.verb, q->pub.info.path);
         log_error("A request was not answered", "verb", q->pub.info.verb, "path", q->pub.info.path);
         api_reply_error(&q->pub, err);
     }
-    request_done(q);
+    relay_or_finish(q);
 }
 
 static void run_aggregator(struct server_request *q)
 {
     aggregator_forward(&q->pub);
-    request_done(q);
+    relay_or_finish(q);
 }
 
 void reply_unknown_path_done(struct server_request *q)
@@ -309,7 +319,7 @@ static void serve_resource(struct server_request *q)
     if (req->resource->deprecation)
         note_deprecation(req);
     if (api_is_long_running(req)) {
-        request_to_long_worker(q, run_handler);
+        relay_admit(q, run_handler);
         return;
     }
     if (verb != VERB_WATCH) { /* what lasts is not limited by its number */
@@ -440,7 +450,7 @@ void request_route(struct server_request *q)
         return;
     }
     if (aggregator_takes(req))
-        request_to_long_worker(q, run_aggregator);
+        relay_admit(q, run_aggregator);
     else
         route_handlers[req->info.route](q);
 }
@@ -476,6 +486,7 @@ bool server_start(struct api_server *s, const struct api_server_options *o, stru
     s->authenticating = workers_start(o->io_threads);
     s->authorizing = workers_start(o->io_threads);
     s->documenting = workers_start(o->io_threads);
+    relays_start((o->client_memory_mib ? o->client_memory_mib : HTTPD_DEFAULT_BUDGET_MIB) << 20);
     outbound_on_wait(workers_leave, workers_return);
     s->request_timeout_ms = o->request_timeout_ms;
     if (!start_limits(s, o, err))
@@ -507,7 +518,8 @@ bool server_start(struct api_server *s, const struct api_server_options *o, stru
 
 void server_stop(struct api_server *s)
 {
-    watches_stop(s->watches);
+    relays_begin_stop();
+    watches_begin_stop(s->watches);
     if (s->flow_control)
         flowcontrol_stop();
     httpd_stop(s->httpd);
@@ -515,5 +527,7 @@ void server_stop(struct api_server *s)
     workers_stop(s->authorizing);
     workers_stop(s->documenting);
     workers_stop(s->workers);
+    relays_stop();
+    watches_stop(s->watches);
     flow_route_stop();
 }

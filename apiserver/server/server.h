@@ -12,6 +12,7 @@
 #include "common/http/httpd.h"
 #include "common/api/selector.h"
 
+struct share;
 struct workers;
 struct watches;
 
@@ -61,9 +62,13 @@ struct server_request {
     struct flow_ticket ticket;  /* until the answer begins */
     struct audit_record *audit; /* NULL: not audited, or its last event is sent */
     struct trace *trace;        /* NULL: not sampled */
+
+    struct share *stream_share, *body_share; /* of a relayed request; see relays.h */
 };
 /* Ends the request's memory; its answer was given. */
 void request_done(struct server_request *q);
+/* Gives up the seats of flow control, if it has any. Call it before the request is answered. */
+void request_leave_seats(struct server_request *q);
 /* Runs fn on a worker; answers 429 when too many wait. Consumes q (fn calls request_done). */
 void request_to_worker(struct server_request *q, void (*fn)(struct server_request *));
 /* The same on another pool, and on a thread of its own. */
@@ -86,6 +91,8 @@ void request_seated(struct api_request *req, bool seated); /* a flow_resume_fn *
 /* --- workers.c --- */
 struct workers *workers_start(unsigned max);
 bool workers_add(struct workers *w, struct server_request *q); /* false: too many wait */
+/* The same in a lane that is chosen by any number, instead of the request's priority level. */
+bool workers_add_to_lane(struct workers *w, struct server_request *q, unsigned number);
 bool workers_add_long(struct workers *w,
                       struct server_request *q); /* a thread of its own; false: too many */
 void workers_stop(struct workers *w);            /* waits for all */
@@ -106,7 +113,9 @@ void serve_list(struct server_request *q); /* I/O thread; consumes q */
 
 /* --- watch.c --- */
 struct watches *watches_start(struct storage *storage);
-void watches_stop(struct watches *w);       /* before httpd_stop: ends them all */
+/* Ends them all, before httpd_stop(). Waits only briefly for those that wait for a webhook. */
+void watches_begin_stop(struct watches *all);
+void watches_stop(struct watches *all);     /* waits for the rest */
 void serve_watch(struct server_request *q); /* I/O thread; consumes q */
 
 /* --- health.c --- */

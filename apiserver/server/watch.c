@@ -9,6 +9,8 @@
 
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/server/faulty_watch.h"
+#include "apiserver/server/relays.h"
+#include "apiserver/server/shares.h"
 #include "apiserver/server/watch_internal.h"
 #include "apiserver/storage/deferred.h"
 #include "common/json/json.h"
@@ -30,6 +32,7 @@
 #define PENDING_MAX      100000
 #define BOOKMARK_LAST_MS 2000 /* one more so long before the end */
 #define FUTURE_MS        5000 /* how long the store may take to reach what the client has seen */
+#define STOP_MS          2000 /* how long a stopping server stays open for watches to end */
 #define MIN_TIMEOUT_S                                                                              \
     1800 /* Kubernetes' --min-request-timeout: a random time from this to its double */
 
@@ -91,6 +94,7 @@ static void watch_free(struct watch *w)
     if (w->faults)
         faulty_watch_free(w->faults);
     filter_clear(&w->filter);
+    share_release(w->share);
     resource_release(w->resource);
     free(w->ns);
     if (w->converts)
@@ -111,15 +115,22 @@ static void free_ended_watch(struct watch *w)
 
 /* After a restore the store is where it was when the backup was made. To clients who have seen later
  * revisions nothing would ever happen: they are told to list anew. */
-static void end_if_from_future(struct watch *w, int64_t now)
+bool watch_check_history(const struct watch *w, int64_t now_ms, struct error **err)
 {
     uint64_t since = w->base.since, revision = storage_revision(w->watches->storage);
-    if (since <= revision || now < w->bookmark_ms - BOOKMARK_MS + FUTURE_MS)
-        return;
-    cleanup_error struct error *err = NULL;
-    error_set(&err, 410, "Expired",
+    if (since <= revision || now_ms < w->started_ms + FUTURE_MS)
+        return true;
+    error_set(err, 410, "Expired",
               "resource version %" PRIu64 " is not of this store's history, which is at %" PRIu64,
               since, revision);
+    return false;
+}
+
+static void end_if_from_future(struct watch *w, int64_t now)
+{
+    cleanup_error struct error *err = NULL;
+    if (watch_check_history(w, now, &err))
+        return;
     cache_lock_watchers(w->cache);
     if (!w->over && !w->starting)
         watch_write_error(w, err);
@@ -132,6 +143,8 @@ static void tend_watch(struct watch *w, int64_t now)
 {
     if (w->faults)
         faulty_watch_tend(w, now);
+    if (w->converts)
+        return; /* only its own thread writes to it */
     end_if_from_future(w, now);
     int64_t left = w->deadline_ms - now;
     bool last = !w->last_bookmark_sent && left <= BOOKMARK_LAST_MS;
@@ -194,6 +207,8 @@ static void *run_keeper(void *arg)
         /* When stopping, some are still being set up. */
         thread_cond_wait_until(&all->wake, &all->mutex, time_monotonic_ms() + (all->stopping ? 10 : faults_are_on ? FAULTY_WATCH_TICK_MS : 1000));
     }
+    all->has_stopped = true;
+    pthread_cond_signal(&all->stopped);
     pthread_mutex_unlock(&all->mutex);
     return NULL;
 }
@@ -204,19 +219,25 @@ struct watches *watches_start(struct storage *storage)
     all->storage = storage;
     pthread_mutex_init(&all->mutex, NULL);
     pthread_cond_init(&all->wake, NULL);
+    pthread_cond_init(&all->stopped, NULL);
     if (pthread_create(&all->keeper, NULL, run_keeper, all))
         abort();
     return all;
 }
 
-void watches_stop(struct watches *all)
+void watches_begin_stop(struct watches *all)
 {
-    if (!all)
-        return;
+    int64_t until = time_monotonic_ms() + STOP_MS;
     pthread_mutex_lock(&all->mutex);
     all->stopping = true;
     pthread_cond_signal(&all->wake);
+    while (!all->has_stopped && time_monotonic_ms() < until)
+        thread_cond_wait_until(&all->stopped, &all->mutex, until);
     pthread_mutex_unlock(&all->mutex);
+}
+
+void watches_stop(struct watches *all)
+{
     pthread_join(all->keeper, NULL);
     /* `all` is not freed: the clients whose watches have just ended ask again, to be refused. */
 }
@@ -248,6 +269,7 @@ bool watch_enlist(struct server_request *q)
     int64_t now = time_monotonic_ms();
     w->deadline_ms = now + 1000 * (r->options.timeout_seconds > 0 ? r->options.timeout_seconds
                                                                   : random_timeout());
+    w->started_ms = now;
     w->bookmark_ms = now + BOOKMARK_MS;
     pthread_mutex_lock(&all->mutex);
     bool ok = !all->stopping;
@@ -357,6 +379,8 @@ static bool prepare_watch(struct server_request *q, struct watch_request *r, str
         return false;
     w->filter.ns = w->ns = mem_strdup(w->filter.ns); /* it outlives the request */
     w->base.selection = filter_selection(&w->filter);
+    if (w->is_websocket && !(w->share = relays_take_stream(req, err)))
+        return false;
     return cache_require_loaded(w->cache, err);
 }
 

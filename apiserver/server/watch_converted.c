@@ -5,14 +5,15 @@
 #include <string.h>
 #include "apiserver/crd/conversion.h"
 #include "apiserver/server/faulty_watch.h"
+#include "apiserver/server/shares.h"
 #include "apiserver/server/watch_internal.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 
-enum { THREADS_MAX = 512, BATCH = 500, LOOK_MS = 1000 };
+enum { THREADS_MAX = 1024, BATCH = 500, LOOK_MS = 1000 };
 
-static atomic_int threads;
+static struct shared_limit threads = SHARED_LIMIT("watches of converted objects", THREADS_MAX);
 
 static void end_with_error(struct watch *w, const struct error *err)
 {
@@ -81,9 +82,9 @@ static void stream_pending_events(struct watch *w)
             send_all(w, events + i, count - i < BATCH ? count - i : BATCH, &err);
         for (size_t i = 0; i < count; i++)
             cache_event_unref(events[i]);
-        if (err)
-            end_with_error(w, err);
         int64_t now = time_monotonic_ms();
+        if (err || !watch_check_history(w, now, &err))
+            end_with_error(w, err);
         if (w->bookmarks && !err && now >= w->bookmark_ms) {
             w->bookmark_ms = now + BOOKMARK_MS;
             watch_write_bookmark(w, revision > w->base.since ? revision : w->base.since, false);
@@ -149,6 +150,7 @@ static void begin_since(struct server_request *q, struct watch *w, const struct 
 struct start {
     struct server_request *q;
     bool from_now;
+    struct share *share;
 };
 
 static void *serve_converted_watch(void *arg)
@@ -156,6 +158,7 @@ static void *serve_converted_watch(void *arg)
     struct start *start = arg;
     struct server_request *q = start->q;
     bool from_now = start->from_now;
+    struct share *share = start->share;
     free(start);
     struct watch_request *r = q->state;
     struct watch *w = r->w;
@@ -172,24 +175,26 @@ static void *serve_converted_watch(void *arg)
         atomic_store(&w->ended, true); /* from here on w is the keeper's */
         watch_wake_keeper(all);
     }
-    atomic_fetch_sub(&threads, 1);
+    share_release(share);
     return NULL;
 }
 
 void watch_converted(struct server_request *q, bool from_now)
 {
+    cleanup_error struct error *err = NULL;
+    struct share *share = share_take(&threads, &q->pub, 1, &err);
+    if (!share) {
+        reply_error_done(q, err);
+        return;
+    }
     struct start *start = mem_alloc(sizeof *start);
-    *start = (struct start){q, from_now};
+    *start = (struct start){q, from_now, share};
     pthread_t thread;
-    if (atomic_fetch_add(&threads, 1) < THREADS_MAX &&
-        thread_start(&thread, serve_converted_watch, start)) {
+    if (thread_start(&thread, serve_converted_watch, start)) {
         pthread_detach(thread);
         return;
     }
-    atomic_fetch_sub(&threads, 1);
+    share_release(share);
     free(start);
-    cleanup_error struct error *err = NULL;
-    error_set(&err, 429, "TooManyRequests",
-              "the server has too many watches of converted objects, please try again later");
-    reply_error_done(q, err);
+    reply_too_many_done(q);
 }

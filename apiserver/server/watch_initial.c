@@ -2,6 +2,7 @@
  * first, and events that come meanwhile wait in `pending`. A large snapshot is sent by a thread of
  * its own, as fast as the client reads, so that only a small part of it is unpacked at a time. */
 #include <string.h>
+#include "apiserver/server/shares.h"
 #include "apiserver/server/watch_internal.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
@@ -15,10 +16,11 @@ struct snapshot {
     uint64_t revision;
     struct stored **items; /* those that the watch selects; the root holds them */
     size_t count, bytes;
-    bool ends_with_bookmark, paced;
+    bool ends_with_bookmark;
+    struct share *thread; /* NULL unless it is sent at the client's pace */
 };
 
-static atomic_int threads;
+static struct shared_limit threads = SHARED_LIMIT("watches of large collections", THREADS_MAX);
 
 static void select_items(struct snapshot *snapshot)
 {
@@ -68,6 +70,7 @@ static void finish_snapshot(struct snapshot *snapshot, bool complete)
     atomic_store(&w->ready, true);
     cache_unlock_watchers(cache);
     tree_root_unref(snapshot->root);
+    share_release(snapshot->thread);
     free(snapshot->items);
     free(snapshot);
 }
@@ -77,7 +80,7 @@ static void send_snapshot(struct snapshot *snapshot)
     struct watch *w = snapshot->watch;
     cleanup_buf struct buf batch = {0};
     size_t sent = 0;
-    while (sent < snapshot->count && !w->over && (!snapshot->paced || watch_wait_for_client(w)))
+    while (sent < snapshot->count && !w->over && (!snapshot->thread || watch_wait_for_client(w)))
         watch_send_initial(w, snapshot->items[sent++], &batch);
     watch_flush(w, &batch);
     finish_snapshot(snapshot, sent == snapshot->count);
@@ -86,21 +89,7 @@ static void send_snapshot(struct snapshot *snapshot)
 static void *send_paced(void *snapshot)
 {
     send_snapshot(snapshot);
-    atomic_fetch_sub(&threads, 1);
     return NULL;
-}
-
-static void start_paced(struct snapshot *snapshot)
-{
-    if (atomic_fetch_add(&threads, 1) < THREADS_MAX &&
-        thread_start_detached(send_paced, snapshot, NULL))
-        return;
-    atomic_fetch_sub(&threads, 1);
-    cleanup_error struct error *err = NULL;
-    error_set(&err, 429, "TooManyRequests",
-              "the server is sending too many large collections, please try again later");
-    watch_write_error(snapshot->watch, err);
-    finish_snapshot(snapshot, false);
 }
 
 void watch_from_now(struct server_request *q)
@@ -117,11 +106,18 @@ void watch_from_now(struct server_request *q)
     snapshot->ends_with_bookmark = o->has_initial_events && o->initial_events && o->bookmarks;
     if (!o->has_initial_events || o->initial_events)
         select_items(snapshot);
-    snapshot->paced = snapshot->bytes > QUEUE_BYTES;
+    cleanup_error struct error *err = NULL;
+    if (snapshot->bytes > QUEUE_BYTES)
+        snapshot->thread = share_take(&threads, &q->pub, 1, &err);
     bool may_grow = w->accept.form != FORM_OBJECT || resource_converts(w->resource);
     /* A client that takes long over the snapshot may also be that much behind afterwards. */
     watch_start_stream(q, w,
                        QUEUE_BYTES + snapshot->bytes * (may_grow ? 3 : 1) +
                            snapshot->count * EVENT_OVERHEAD);
-    (snapshot->paced ? start_paced : send_snapshot)(snapshot);
+    if (!snapshot->thread && !err) {
+        send_snapshot(snapshot);
+    } else if (err || !thread_start_detached(send_paced, snapshot, &err)) {
+        watch_write_error(w, err);
+        finish_snapshot(snapshot, false);
+    }
 }

@@ -20,6 +20,7 @@ struct watch {
     struct audit_record *audit;  /* of its request; may be NULL */
     struct faulty_watch *faults; /* NULL unless faults are on */
     struct watch_gzip *gzip;     /* NULL unless the response is encoded */
+    struct share *share;         /* of a WebSocket, which counts as a stream */
     char *ns;
     struct object_filter filter;
     struct api_accept accept;
@@ -27,10 +28,11 @@ struct watch {
     bool table_started; /* the first Table of a watch has the columns */
     bool is_websocket;  /* each write to its stream is a message */
     bool bookmarks, starting;
-    bool over; /* nothing more is to be sent; under the watchers' lock */
+    atomic_bool over; /* nothing more is to be sent */
     struct cache_event **pending;
     size_t pending_count, pending_cap;
-    int64_t deadline_ms, bookmark_ms;
+    int64_t started_ms, deadline_ms;
+    int64_t bookmark_ms; /* the keeper's, or the watch's own thread's if it converts */
     bool last_bookmark_sent;
     atomic_bool gone; /* the client left, or the watch must end */
     /* Of a watch whose events a webhook must convert: it stays `starting`, and its thread takes
@@ -44,9 +46,10 @@ struct watch {
 struct watches {
     struct storage *storage;
     pthread_mutex_t mutex;
-    pthread_cond_t wake;
+    pthread_cond_t wake, stopped;
     struct watch *list;
     atomic_bool stopping;
+    bool has_stopped;
     pthread_t keeper;
 };
 
@@ -82,6 +85,9 @@ bool watch_enlist(struct server_request *q);
 void watch_start_stream(struct server_request *q, struct watch *w, size_t queue);
 void watch_wake_keeper(struct watches *all);
 bool watch_is_over(const struct watch *w, int64_t now_ms);
+/* Returns false with a 410 error if the store has had time to reach the watch's start, and has not.
+ */
+bool watch_check_history(const struct watch *w, int64_t now_ms, struct error **err);
 void watch_drop_pending(struct watch *w);
 
 /* --- watch_initial.c --- */

@@ -1,5 +1,5 @@
 /* Threads for requests that must wait for something: a bounded pool, started as needed, and threads
- * of their own for those that last (log streams).
+ * of their own for the few that wait longer, such as for a large cache.
  *
  * There are more seats than workers, so requests wait for a worker in one lane for each priority
  * level, and the lanes take turns. */
@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "apiserver/server/server.h"
+#include "apiserver/server/shares.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
@@ -51,12 +52,18 @@ static _Thread_local struct workers *working, *lasting;
 static _Thread_local struct {
     const struct server_request *request; /* only compared: it may have been freed */
     int64_t left_us, outside_us;
+    const struct api_request *relayed; /* the same request, if it is one; valid while it waits */
+    struct share *share;
 } current;
+
+/* Seats limit how many other requests of one client wait, but streams have none. */
+static struct shared_limit waiting_streams = SHARED_LIMIT("streams waiting for webhooks", OUTSIDE_MAX);
 
 static void serve(struct server_request *q)
 {
     current.request = q;
     current.outside_us = 0;
+    current.relayed = q->stream_share ? &q->pub : NULL;
     q->work(q);
     current.request = NULL;
 }
@@ -166,8 +173,13 @@ static bool start_worker(struct workers *w)
 
 bool workers_add(struct workers *w, struct server_request *q)
 {
+    return workers_add_to_lane(w, q, q->ticket.level_number);
+}
+
+bool workers_add_to_lane(struct workers *w, struct server_request *q, unsigned number)
+{
     pthread_mutex_lock(&w->mutex);
-    struct lane *lane = &w->lanes[q->ticket.level_number % LANES];
+    struct lane *lane = &w->lanes[number % LANES];
     bool ok = !w->stopping && lane->length < QUEUE_MAX;
     struct worker *idle = ok ? w->idle : NULL;
     if (ok && !idle && w->threads - w->outside < w->max)
@@ -222,6 +234,9 @@ bool workers_leave(struct error **err)
     struct workers *w = working ? working : lasting;
     if (!w)
         return true;
+    current.share = current.relayed ? share_take(&waiting_streams, current.relayed, 1, err) : NULL;
+    if (current.relayed && !current.share)
+        return false;
     current.left_us = time_monotonic_us();
     pthread_mutex_lock(&w->mutex);
     bool ok = w->outside + w->lasting_outside < OUTSIDE_MAX;
@@ -230,10 +245,12 @@ bool workers_leave(struct error **err)
     if (ok && w->queued && w->threads - w->outside < w->max)
         start_worker(w);
     pthread_mutex_unlock(&w->mutex);
-    if (!ok)
-        error_set(err, 429, "TooManyRequests",
-                  "the server has too many requests that wait for webhooks and has asked us to try again later");
-    return ok;
+    if (ok)
+        return true;
+    share_release(current.share);
+    error_set(err, 429, "TooManyRequests",
+              "the server has too many requests that wait for webhooks and has asked us to try again later");
+    return false;
 }
 
 void workers_return(void)
@@ -241,6 +258,7 @@ void workers_return(void)
     struct workers *w = working ? working : lasting;
     if (!w)
         return;
+    share_release(current.share);
     current.outside_us += time_monotonic_us() - current.left_us;
     pthread_mutex_lock(&w->mutex);
     *(working ? &w->outside : &w->lasting_outside) -= 1;

@@ -1,6 +1,5 @@
-/* pods/log: the kubelet's answer, passed through as it comes. Runs on a thread of its own, so it
- * may block: a client that reads slowly slows the kubelet down, and one that is gone ends the
- * transfer. */
+/* pods/log: the kubelet's answer, passed through as it comes. A client that reads slowly slows the
+ * kubelet down, and one that is gone ends the transfer. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -217,7 +216,7 @@ static bool on_body(void *userdata, const char *bytes, size_t len)
     return true;
 }
 
-static void kubelet_error(struct write *w, int status, const char *text, struct error **err)
+static void kubelet_error(const char *pod, int status, const char *text, struct error **err)
 {
     switch (status) {
     case 400:
@@ -225,15 +224,15 @@ static void kubelet_error(struct write *w, int status, const char *text, struct 
         break;
     case 404:
         error_set(err, 404, "NotFound",
-                  "the server could not find the requested resource ( pods/log %s)", w->name);
+                  "the server could not find the requested resource ( pods/log %s)", pod);
         break;
     case 401:
         error_set(err, 401, "Unauthorized",
                   "the server has asked for the client to provide credentials ( pods/log %s)",
-                  w->name);
+                  pod);
         break;
     case 403:
-        error_set(err, 403, "Forbidden", "%s ( pods/log %s)", *text ? text : "forbidden", w->name);
+        error_set(err, 403, "Forbidden", "%s ( pods/log %s)", *text ? text : "forbidden", pod);
         break;
     default:
         error_set(err, 500, "InternalError", "Internal error occurred: %s",
@@ -242,21 +241,22 @@ static void kubelet_error(struct write *w, int status, const char *text, struct 
     }
 }
 
-static void pass_through(struct write *w, const char *url)
+static void pass_through(struct api_request *req, void *data)
 {
-    struct transfer t = {.passage.req = w->req};
+    const char *url = data;
+    struct transfer t = {.passage.req = req};
     struct http_request q = {
         .method = "GET", .url = url, .on_head = on_head, .on_body = on_body, .userdata = &t};
     cleanup_http_response struct http_response r = {0};
     cleanup_error struct error *err = NULL, *why = NULL;
-    passage_exchange(&t.passage, backend_kubelets(w->req->config), &q, &r, &why);
+    passage_exchange(&t.passage, backend_kubelets(req->config), &q, &r, &why);
     if (!t.passage.stream) {
         if (r.status >= 300)
-            kubelet_error(w, r.status, buf_str(&t.error_body), &err);
+            kubelet_error(req->info.name, r.status, buf_str(&t.error_body), &err);
         else
             error_set(&err, 500, "InternalError", "Get \"%s\": %s", url,
                       why ? error_message(why) : "the kubelet gave no log");
-        api_reply_error(w->req, err);
+        api_reply_error(req, err);
     }
     buf_free(&t.error_body);
 }
@@ -271,7 +271,7 @@ void pod_log(struct write *w)
         return;
     }
     if (url.len)
-        pass_through(w, buf_str(&url));
+        w->req->relay = (struct api_relay){pass_through, buf_take(&url), free};
     else
         httpd_reply(api_answered(w->req, 200), 200, "text/plain", "", 0);
 }

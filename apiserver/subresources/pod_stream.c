@@ -1,6 +1,6 @@
 /* pods/exec, pods/attach, pods/portforward: after authorization and admission the client's
  * connection becomes a tunnel to the kubelet of the pod's node, with the options renamed to the
- * kubelet's query parameters. Each request runs on a thread of its own until the tunnel ends. */
+ * kubelet's query parameters. */
 #include <string.h>
 #include <strings.h>
 #include "apiserver/auth/auth.h"
@@ -134,44 +134,64 @@ static struct tunnel_codec *choose_translation(const struct httpd_request *http,
     return translation_for(http, stream == PORT_FORWARD ? NULL : &streams);
 }
 
-static struct tunnel *open_stream(struct write *w, enum stream stream, struct tunnel_codec *codec,
-                                  struct error **err)
+struct stream_relay {
+    char *server;
+    struct buf path;
+    struct tunnel_codec *codec;
+};
+
+static void free_stream_relay(void *data)
 {
-    cleanup_buf struct buf path = {0};
+    struct stream_relay *relay = data;
+    free(relay->server);
+    buf_free(&relay->path);
+    translation_free(relay->codec);
+    free(relay);
+}
+
+static void run_stream_relay(struct api_request *req, void *data)
+{
+    struct stream_relay *relay = data;
+    struct tunnel_target target = {.server = relay->server,
+                                   .path = buf_str(&relay->path),
+                                   .tls = backend_kubelets(req->config)->tls,
+                                   .codec = relay->codec};
+    cleanup_error struct error *failure = NULL, *err = NULL;
+    struct tunnel *t = tunnel_open(req->http, &target, &failure);
+    if (t) {
+        tunnel_run(t, api_answered(req, tunnel_status(t)));
+        return;
+    }
+    error_set(&err, 500, "", "error dialing backend: %s", error_message(failure));
+    api_reply_error(req, err);
+}
+
+static bool prepare_stream(struct write *w, enum stream stream, struct stream_relay *relay,
+                           struct error **err)
+{
     if (!may_create(w, err) || !admit_connection(w, NULL, err))
-        return NULL;
-    cleanup_free char *server = find_kubelet(w, stream, &path, err);
-    if (!server)
-        return NULL;
+        return false;
+    relay->server = find_kubelet(w, stream, &relay->path, err);
+    if (!relay->server)
+        return false;
     if (!tunnel_wanted(w->req->http)) {
         api_error_bad_request(err, "Upgrade request required");
-        return NULL;
+        return false;
     }
-    if (!protocol_is_known(w->req->http, stream == PORT_FORWARD, err))
-        return NULL;
-    struct tunnel_target target = {.server = server,
-                                   .path = buf_str(&path),
-                                   .tls = backend_kubelets(w->req->config)->tls,
-                                   .codec = codec};
-    struct error *failure = NULL;
-    struct tunnel *t = tunnel_open(w->req->http, &target, &failure);
-    if (!t) {
-        error_set(err, 500, "", "error dialing backend: %s", error_message(failure));
-        error_free(failure);
-    }
-    return t;
+    relay->codec = choose_translation(w->req->http, stream);
+    return protocol_is_known(w->req->http, stream == PORT_FORWARD, err);
 }
 
 static void serve_stream(struct write *w, enum stream stream)
 {
     cleanup_error struct error *err = NULL;
-    struct tunnel_codec *codec = choose_translation(w->req->http, stream);
-    struct tunnel *t = open_stream(w, stream, codec, &err);
-    if (t)
-        tunnel_run(t, api_answered(w->req, tunnel_status(t)));
-    else
-        api_reply_error(w->req, err);
-    translation_free(codec);
+    struct stream_relay *relay = mem_alloc(sizeof *relay);
+    if (prepare_stream(w, stream, relay, &err)) {
+        w->req->relay = (struct api_relay){run_stream_relay, relay, free_stream_relay};
+        return;
+    }
+    free_stream_relay(relay);
+    api_reply_error(w->req, err);
 }
 
 void pod_exec(struct write *w)

@@ -14,6 +14,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/path.h"
+#include "common/http/httpd_waiting.h"
 #include "common/http/tunnel.h"
 
 /* RFC 9110 section 7.6.1: between two neighbours only. */
@@ -163,19 +164,18 @@ static void pass_request(struct api_request *req, const struct proxy_route *rout
         .passage = {.req = req, .end = end_body},
         .route = route,
         .links = {.prefix = route->prefix ? route->prefix : "", .server = route->server}};
-    cleanup_free char *url = mem_printf("%s%s", route->server, path), *body = NULL;
+    cleanup_free char *url = mem_printf("%s%s", route->server, path);
     cleanup_free char *method = mem_strdup(httpd_method(http)); /* these outlive the request */
     t.no_body = !strcmp(method, "HEAD");
     prepare_headers(&t);
     size_t len = 0;
-    const char *sent = httpd_body(http, &len);
-    if (len || !strcmp(method, "POST") || !strcmp(method, "PUT") || !strcmp(method, "PATCH"))
-        body = mem_dup(len ? sent : "", len + 1);
+    cleanup_free char *body = httpd_take_body(http, &len);
+    bool has_body = len || !strcmp(method, "POST") || !strcmp(method, "PUT") || !strcmp(method, "PATCH");
     struct http_request q = {.method = method,
                              .url = url,
                              .unix_socket = route->unix_socket,
                              .headers = buf_str(&t.headers),
-                             .body = body,
+                             .body = !has_body ? NULL : len ? body : "",
                              .body_len = len,
                              .timeout_ms = route->timeout_ms,
                              .on_head = start_answer,
@@ -239,6 +239,31 @@ static char *proxied_path(const char *rest)
     return mem_printf("%s%s", path, ends_in_slash ? "/" : "");
 }
 
+struct proxy_relay {
+    struct proxy_target target;
+    char *path, *prefix;
+};
+
+static void free_proxy_relay(void *data)
+{
+    struct proxy_relay *relay = data;
+    proxy_target_clear(&relay->target);
+    free(relay->path);
+    free(relay->prefix);
+    free(relay);
+}
+
+static void run_proxy_relay(struct api_request *req, void *data)
+{
+    const struct proxy_relay *relay = data;
+    const struct backend *b =
+        relay->target.is_kubelet ? backend_kubelets(req->config) : backend_others();
+    proxy_forward(req, &(struct proxy_route){.server = relay->target.server,
+                                             .path = relay->path,
+                                             .backend = b,
+                                             .prefix = relay->prefix});
+}
+
 void proxy_handle(struct write *w)
 {
     const struct request_info *info = &w->req->info;
@@ -259,11 +284,6 @@ void proxy_handle(struct write *w)
         proxy_target_clear(&target);
         return;
     }
-    const struct backend *b =
-        target.is_kubelet ? backend_kubelets(w->req->config) : backend_others();
-    proxy_forward(w->req, &(struct proxy_route){.server = target.server,
-                                                .path = path,
-                                                .backend = b,
-                                                .prefix = *info->rest ? prefix : NULL});
-    proxy_target_clear(&target);
+    struct proxy_relay relay = {target, mem_strdup(path), *info->rest ? mem_strdup(prefix) : NULL};
+    w->req->relay = (struct api_relay){run_proxy_relay, mem_dup(&relay, sizeof relay), free_proxy_relay};
 }

@@ -33,5 +33,6 @@ struct proxy_route {
     bool refuses_redirects;
     bool trusts_us; /* to have authorized the query, which it must therefore read as we do */
 };
-/* Answers with what the server says, upgrades included. Blocks until that has ended. */
+/* Answers with what the server says, upgrades included. Returns when that has ended, so it is
+ * for a relay's fiber (request/request.h). */
 void proxy_forward(struct api_request *req, const struct proxy_route *route);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include "apiserver/outbound/outbound.h"
 #include "apiserver/subresources/pod_log.h"
 #include "apiserver/subresources/proxy.h"
 #include "common/api/node_nat.h"
@@ -205,8 +206,14 @@ static bool find_service(struct write *w, const struct proxy_name *n, struct pro
 
 static bool resolves_to_allowed_addresses(const char *host)
 {
+    if (is_ip(host, 0))
+        return proxy_address_allowed(host);
     struct addrinfo *all = NULL;
-    if (getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &all) != 0)
+    if (!outbound_wait_begin(NULL)) /* a silent name server must not hold up the other streams */
+        return false;
+    int failure = getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &all);
+    outbound_wait_end();
+    if (failure)
         return false;
     bool is_allowed = true;
     for (const struct addrinfo *a = all; a && is_allowed; a = a->ai_next) {
