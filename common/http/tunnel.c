@@ -19,6 +19,7 @@ enum {
     CONNECT_TIMEOUT_MS = 10000, /* as Go's default for a TLS handshake */
     ANSWER_TIMEOUT_MS = 60000, /* the default of --request-timeout */
     LAST_WORDS_MS = 10000, /* for bytes under way when the other side has ended */
+    HUNG_UP_MS = 2000, /* for a server to take more of what a client sent before it left */
     HEADER_MAX = 16 * 1024,
     BODY_MAX = 64 * 1024,
     PIECE = 32 * 1024,
@@ -365,7 +366,8 @@ static void relay_run(struct relay *r)
         moved |= advance(r, &r->down, &over);
         if (moved || over)
             continue;
-        bool ending = r->up.ended || r->down.ended || r->client_hung_up;
+        bool ending = r->up.ended || r->down.ended;
+        int patience_ms = r->client_hung_up ? HUNG_UP_MS : ending ? LAST_WORDS_MS : 0;
         struct pollfd p[2] = {
             {.fd = httpd_upgrade_fd(r->client),
              .events = (short)((wants(r, &r->up) ? POLLIN : 0) | (waits(&r->down) ? POLLOUT : 0) |
@@ -378,7 +380,7 @@ static void relay_run(struct relay *r)
              i++) /* a hang-up would be told for ever to who waits for the other */
             if (!p[i].events)
                 p[i].fd = -1;
-        if (fiber_poll(p, 2, ending ? time_monotonic_ms() + LAST_WORDS_MS : INT64_MAX) <= 0)
+        if (fiber_poll(p, 2, patience_ms ? time_monotonic_ms() + patience_ms : INT64_MAX) <= 0)
             return;
         r->client_hung_up |= (p[0].revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
     }
