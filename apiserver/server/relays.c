@@ -42,8 +42,8 @@ void relays_start(int64_t body_bytes)
     struct rlimit files;
     /* httpd_listen() raises the soft limit to the hard one. */
     if (getrlimit(RLIMIT_NOFILE, &files) == 0)
-        streams.total = (int64_t)MIN(files.rlim_max / 100 * STREAMS_PER_100_DESCRIPTORS,
-                                     (rlim_t)STREAMS_MAX);
+        streams.total =
+            (int64_t)MIN(files.rlim_max / 100 * STREAMS_PER_100_DESCRIPTORS, (rlim_t)STREAMS_MAX);
     bodies.total = body_bytes;
     pool = workers_start(WORKERS);
 }

@@ -48,8 +48,7 @@ static const struct {
 START_TEST(expires_once_the_store_has_had_time_to_catch_up)
 {
     struct watches all = {0};
-    struct watch watch = {
-        .base.since = cases[_i].since, .watches = &all, .bookmark_ms = BOOKMARK_MS};
+    struct watch watch = {.base.since = cases[_i].since, .watches = &all};
     errors = 0;
     tend_watch(&watch, cases[_i].age_ms);
     tend_watch(&watch, cases[_i].age_ms);
