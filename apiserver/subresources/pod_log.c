@@ -1,5 +1,6 @@
 /* pods/log: the kubelet's answer, passed through as it comes. A client that reads slowly slows the
- * kubelet down, and one that is gone ends the transfer. */
+ * kubelet down, and one that is gone ends the transfer. The handler finds the kubelet, and leaves
+ * the transfer to a relay. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
