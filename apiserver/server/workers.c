@@ -16,7 +16,7 @@
 #include "common/base/timefmt.h"
 
 #define LANES        32
-#define QUEUE_MAX    4096 /* in a lane */
+#define QUEUE_MAX    4096 /* in a lane; streams have their own limit */
 #define LONG_MAX_RUN 256
 #define IDLE_SECONDS 30
 #define OUTSIDE_MAX  1024 /* wait for servers that are not ours */
@@ -180,7 +180,7 @@ bool workers_add_to_lane(struct workers *w, struct server_request *q, unsigned n
 {
     pthread_mutex_lock(&w->mutex);
     struct lane *lane = &w->lanes[number % LANES];
-    bool ok = !w->stopping && lane->length < QUEUE_MAX;
+    bool ok = !w->stopping && (lane->length < QUEUE_MAX || q->stream_share);
     struct worker *idle = ok ? w->idle : NULL;
     if (ok && !idle && w->threads - w->outside < w->max)
         ok = start_worker(w) || w->threads;

@@ -181,6 +181,11 @@ def many_streams():
     check("and less than 100 KB each", IS_INSTRUMENTED or usage("RssAnon") - before < 100 * count, usage("RssAnon") - before)
     close_all(clients)
     check_becomes("they end with their clients", 0, all_connections)
+    burst = ["h2load", "-H", "Authorization: Bearer alice", "-c", "5", "-m", "1000", "-n", str(count), f"{url}{PROXY}/open"]
+    with subprocess.Popen(burst, stdout=subprocess.DEVNULL) as client:
+        check_becomes("streams that arrive all at once are served too", count, all_connections)
+        client.kill()
+    check_becomes("and end with their HTTP/2 connections", 0, all_connections)
 
 
 def back_pressure():
