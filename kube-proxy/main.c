@@ -263,6 +263,7 @@ static bool run_proxy(struct error **err)
     if (!kernel_support_probe(&settings, err) || !kube_client_config_find(kubeconfig, &config, err))
         return false;
     config.servers_file = mem_strdup(api_servers_file);
+    cleanup_free char *api_url = mem_strdup(config.server);
     struct kube_client *client = component_connect(&config, "kube-proxy", err);
     if (!client || !local_pods_enable_offline(offline_dir, err))
         return false;
@@ -278,6 +279,7 @@ static bool run_proxy(struct error **err)
         &(struct proxy_options){
             .client = client,
             .node_name = node_name,
+            .api_url = api_url,
             .settings = &settings,
             .cni_conf_dir = cni_conf_dir,
             .min_sync_ms = min_sync_ms,

@@ -7,6 +7,7 @@
 #include "common/api/node_nat.h"
 #include <pthread.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include "common/json/json_find.h"
 #include "common/linux/own_addresses.h"
@@ -35,31 +36,33 @@
 #include "kube-proxy/policy/enforcer.h"
 #include "kube-proxy/policy/query_server.h"
 #include "kube-proxy/report.h"
-#include "kube-proxy/services/rules.h"
+#include "kube-proxy/services/reserved_addresses.h"
+#include "kube-proxy/services/service_table.h"
 #include "kube-proxy/services/stale_attempts.h"
 #include "kube-proxy/kernel/table_query.h"
 #include "kube-proxy/services/latency.h"
 #include "kube-proxy/services/localhost_routing.h"
 #include "kube-proxy/pod-network/nat.h"
 
-#define APISERVER_SERVICE "default/kubernetes" /* also the key of its EndpointSlice */
-#define PROXIED           "!service.kubernetes.io/headless,!service.kubernetes.io/service-proxy-name"
+#define PROXIED "!service.kubernetes.io/headless,!service.kubernetes.io/service-proxy-name"
+
+/* Services with a problem are built and reported again, ever more rarely. */
+enum { REVISIT_FIRST_MS = 5000, REVISIT_MOST_MS = 5 * 60 * 1000 };
 
 /* The Services as one IP family sees them. */
 struct family {
     int family;                   /* AF_INET, AF_INET6 */
     struct service_ranges ranges; /* of Services' addresses */
     struct address node_ip;       /* this node's primary one, if known */
-    struct rules *rules;
+    struct service_table table;
     struct stale_attempts attempts;
-    uint64_t table_handle; /* when the whole table was last written */
 };
 
 struct proxy {
     const struct settings *settings;
     char *node_name, *zone;
     bool behind_nat, only_services;
-    const char *api_servers_file;
+    const char *api_servers_file, *api_url;
     struct family families[2];
     size_t family_count;
     int64_t min_sync_ms, sync_ms;
@@ -69,6 +72,9 @@ struct proxy {
     struct nft *nft; /* these, the zone and the families' ranges and rules: the sync thread's */
     struct kube_object *node; /* this one as last seen, or NULL; the sync thread's */
     struct health_checks *health;
+    struct reserved_addresses reserved;
+    struct strmap troubled; /* names of the Services for which a problem was reported */
+    int64_t revisit_at_ms, revisit_delay_ms;
     struct pod_network *network;
     struct cni_repair *cni;
     struct kernel_watch *kernel;
@@ -76,7 +82,7 @@ struct proxy {
     struct enforcer *enforcer; /* NULL: NetworkPolicies are somebody else's */
     struct query_server *queries;
     bool has_built_services;
-    bool everything;           /* the whole table must be written */
+    bool rules_failed;         /* in the last sync */
     bool rules_changed;        /* the last sync had something to write */
     struct span_batch steps;
     pthread_t thread;
@@ -248,14 +254,19 @@ static void update_service(struct proxy *p, const char *key)
             health.local_endpoints[is_v6] = s->local_ready;
         }
         has_unlisted_port |= s && s->has_unlisted_port;
-        rules_set(p->families[i].rules, key, s);
+        if (s)
+            reserved_addresses_apply(&p->reserved, s);
+        rules_set(p->families[i].table.rules, key, s);
     }
     if (has_unlisted_port)
         report_warning(service->json, REASON_DIFFERS_FROM_KUBERNETES,
                        "A port is not served at a load balancer address whose status lists other "
                        "ports. Kubernetes would serve all of the Service's ports there");
     cleanup_error struct error *err = NULL;
-    if (!health_checks_set(p->health, key, &health, &err) && service)
+    bool has_health_port = health_checks_set(p->health, key, &health, &err);
+    if (!has_health_port)
+        strmap_add(&p->troubled, key);
+    if (!has_health_port && service)
         report_warning(service->json, "FailedToStartServiceHealthcheck",
                        "node %s failed to start healthcheck \"%s\" on port %d: %s", p->node_name, key,
                        health.port, error_message(err));
@@ -274,70 +285,45 @@ static bool tables_are_there(const struct proxy *p)
 static bool tables_are_ours(const struct proxy *p)
 {
     for (size_t i = 0; i < p->family_count; i++)
-        if (table_handle(p->families[i].family, RULES_TABLE) != p->families[i].table_handle)
+        if (table_handle(p->families[i].family, RULES_TABLE) != p->families[i].table.handle)
             return false;
     return tables_are_there(p);
 }
 
-static void note_tables_written(struct proxy *p)
+static void report_problems(struct proxy *p, struct rules *rules)
 {
-    if (p->everything && p->settings->localhost_node_ports)
-        localhost_routing_enable();
-    for (size_t i = 0; p->everything && i < p->family_count; i++)
-        p->families[i].table_handle = table_handle(p->families[i].family, RULES_TABLE);
-    p->everything = false;
-    report_result(REPORT_SERVICES, NULL);
-}
-
-static void take_all(struct proxy *p, struct buf *commands)
-{
-    for (size_t i = 0; i < p->family_count; i++)
-        rules_take_all(p->families[i].rules, commands);
-}
-
-static void print_for_each_family(struct proxy *p, const char *command, struct buf *out)
-{
-    for (size_t i = 0; i < p->family_count; i++)
-        buf_printf(out, "%s %s " RULES_TABLE "\n", command,
-                   p->families[i].family == AF_INET ? "ip" : "ip6");
+    struct strmap problems = rules_take_problems(rules);
+    STRMAP_EACH (e, &problems) {
+        const struct rules_problem *problem = e->value;
+        cleanup_object struct kube_object *service = informer_get(p->services, e->key);
+        strmap_add(&p->troubled, e->key);
+        if (service)
+            report_warning(service->json, problem->is_left_out ? "ServiceNotProgrammed" : "AddressNotServed",
+                           "%s", problem->message);
+    }
+    strmap_clear(&problems, free);
 }
 
 static bool program_rules(struct proxy *p)
 {
-    cleanup_buf struct buf commands = {0};
-    if (p->everything)
-        take_all(p, &commands);
-    for (size_t i = 0; i < p->family_count && !p->everything; i++)
-        rules_take_changes(p->families[i].rules, &commands);
-    p->rules_changed = commands.len > 0;
-    if (commands.len == 0)
-        return true;
-    log_debug(5, "Running nftables transaction", "commands", buf_str(&commands));
     cleanup_error struct error *err = NULL;
-    /* After the node's start there is nothing yet that must be replaced at once. */
-    bool first = p->everything && !tables_are_there(p);
-    if (!(first ? nft_run_parts : nft_run)(p->nft, buf_str(&commands), &err)) {
-        log_error("Could not program the Services", "err", error_message(err));
-        if (p->everything) {
-            /* Another version's table may be in the way. Within one transaction nobody sees it
-             * missing. */
-            cleanup_buf struct buf again = {0};
-            cleanup_error struct error *again_err = NULL;
-            print_for_each_family(p, "add table", &again);
-            print_for_each_family(p, "delete table", &again);
-            take_all(p, &again);
-            if (nft_run(p->nft, buf_str(&again), &again_err)) {
-                note_tables_written(p);
-                return true;
-            }
-        }
-        metric_add(p->failures, "", 1);
-        report_result(REPORT_SERVICES, err);
-        p->everything = true;
-        return false;
+    p->rules_changed = false;
+    for (size_t i = 0; i < p->family_count; i++) {
+        struct service_table *table = &p->families[i].table;
+        bool whole = !table->is_current;
+        if (!service_table_program(table, p->nft, &p->rules_changed, err ? NULL : &err))
+            continue;
+        report_problems(p, table->rules);
+        if (whole && p->settings->localhost_node_ports)
+            localhost_routing_enable();
     }
-    note_tables_written(p);
-    return true;
+    p->rules_failed = err != NULL;
+    report_result(REPORT_SERVICES, err);
+    if (err) {
+        log_error("Could not program the Services", "err", error_message(err));
+        metric_add(p->failures, "", 1);
+    }
+    return !err;
 }
 
 static void describe_step(void *proxy, const char *resource, const char *key)
@@ -348,8 +334,10 @@ static void describe_step(void *proxy, const char *resource, const char *key)
     cleanup_object struct kube_object *service = informer_get(p->services, key);
     if (service)
         step_set_object_json(resource, service->json);
-    if (p->everything) /* after a failure */
+    if (p->rules_failed)
         step_fail("nftables did not accept the rules");
+    else if (service && strmap_has(&p->troubled, key))
+        step_summarize("not all of its rules are in place; see its events");
     else
         step_summarize(service ? "nftables rules are in place" : "nftables rules were removed");
 }
@@ -358,7 +346,7 @@ static void clean_flows(struct proxy *p)
 {
     for (size_t i = 0; i < p->family_count; i++) {
         p->families[i].attempts.rules_changed |= p->rules_changed;
-        struct rules_udp_list udp = rules_take_udp(p->families[i].rules);
+        struct rules_udp_list udp = rules_take_udp(p->families[i].table.rules);
         if (udp.count > 0) {
             cleanup_error struct error *err = NULL;
             int deleted = conntrack_clean(p->families[i].family, &udp, &err);
@@ -379,8 +367,8 @@ static void remove_garbage(struct proxy *p)
         struct element_list chains = {0}, sets = {0};
         cleanup_buf struct buf commands = {0};
         cleanup_error struct error *err = NULL;
-        if (rules_has_garbage(f->rules) && table_names(f->family, RULES_TABLE, &chains, &sets))
-            rules_print_garbage(f->rules, &chains, &sets, &commands);
+        if (rules_has_garbage(f->table.rules) && table_names(f->family, RULES_TABLE, &chains, &sets))
+            rules_print_garbage(f->table.rules, &chains, &sets, &commands);
         if (commands.len > 0 && !nft_run(p->nft, buf_str(&commands), &err))
             log_error("Could not remove chains that no Service needs", "err", error_message(err));
         element_list_clear(&chains);
@@ -434,8 +422,9 @@ static void read_own_node(struct proxy *p)
     p->node = node;
 }
 
-/* Which endpoints are meant for this node may depend on its zone, and source ranges on its address. */
-static void follow_own_node(struct proxy *p)
+/* Which endpoints are meant for this node may depend on its zone, and source ranges on its address.
+ * Returns whether those have changed. */
+static bool follow_own_node(struct proxy *p)
 {
     const struct kube_object *node = p->node;
     const char *zone = node ? zone_of(node->json) : "";
@@ -448,16 +437,63 @@ static void follow_own_node(struct proxy *p)
         changed |= !address_equal(&ip, &f->node_ip);
         f->node_ip = ip;
     }
-    if (!changed)
-        return;
     free(p->zone);
     p->zone = mem_strdup(zone);
-    if (!p->has_built_services) /* the first sync is about to build them */
-        return;
+    return changed;
+}
+
+/* Returns whether they have changed. */
+static bool follow_reserved_addresses(struct proxy *p)
+{
+    cleanup_objects struct kube_object_list nodes = {0};
+    informer_list(p->nodes, &nodes);
+    pthread_mutex_lock(&p->lock);
+    cleanup_object struct kube_object *apiservers = kube_object_ref(p->apiservers);
+    pthread_mutex_unlock(&p->lock);
+    return reserved_addresses_update(&p->reserved, p->settings, &nodes,
+                                     apiservers ? apiservers->json : NULL, p->api_url);
+}
+
+static int compare_by_age(const void *left, const void *right)
+{
+    const struct kube_object *a = *(struct kube_object *const *)left, *b = *(struct kube_object *const *)right;
+    int order = strcmp(json_str_or(a->json, "metadata.creationTimestamp", ""),
+                       json_str_or(b->json, "metadata.creationTimestamp", ""));
+    return order ? order : strcmp(a->key, b->key);
+}
+
+/* The oldest first, so that after a restart they keep the addresses that others want too. */
+static void update_services(struct proxy *p, bool only_with_outside_addresses)
+{
     cleanup_objects struct kube_object_list services = {0};
     informer_list(p->services, &services);
+    size_t count = 0;
+    cleanup_free struct kube_object **chosen = mem_alloc((services.count + 1) * sizeof *chosen);
     for (size_t i = 0; i < services.count; i++)
-        update_service(p, services.items[i]->key);
+        if (!only_with_outside_addresses || json_path(services.items[i]->json, "spec.externalIPs") ||
+            json_path(services.items[i]->json, "status.loadBalancer.ingress"))
+            chosen[count++] = services.items[i];
+    array_sort(chosen, count, sizeof *chosen, compare_by_age);
+    for (size_t i = 0; i < count; i++)
+        update_service(p, chosen[i]->key);
+}
+
+static void revisit_troubled(struct proxy *p)
+{
+    cleanup_strmap struct strmap names = p->troubled;
+    p->troubled = (struct strmap){0};
+    STRMAP_EACH (name, &names)
+        update_service(p, name->key);
+    p->revisit_delay_ms = MIN(2 * p->revisit_delay_ms, REVISIT_MOST_MS);
+    p->revisit_at_ms = INT64_MAX;
+}
+
+static void schedule_revisit(struct proxy *p)
+{
+    if (!p->troubled.count)
+        p->revisit_delay_ms = REVISIT_FIRST_MS;
+    else if (p->revisit_at_ms == INT64_MAX)
+        p->revisit_at_ms = time_monotonic_ms() + p->revisit_delay_ms;
 }
 
 /* What the tables say beside Services: it depends on this node's object and on the ServiceCIDRs. */
@@ -476,10 +512,10 @@ static void look_at_options(struct proxy *p)
         if (p->settings->missing_options &
             KERNEL_BIT(f->family == AF_INET ? KERNEL_NFT_FIB_IPV4 : KERNEL_NFT_FIB_IPV6))
             o.own_addresses = own_addresses_text(f->family);
-        if (f->rules)
-            p->everything |= rules_configure(f->rules, &o);
+        if (f->table.rules)
+            f->table.is_current &= !rules_configure(f->table.rules, &o);
         else
-            f->rules = rules_new(&o);
+            f->table = (struct service_table){.family = f->family, .rules = rules_new(&o)};
         rules_options_clear(&o);
     }
     health_checks_follow(p->health, p->settings, node ? node->json : NULL);
@@ -488,7 +524,7 @@ static void look_at_options(struct proxy *p)
 static void sync_services(struct proxy *p, char **names, size_t count)
 {
     array_sort(names, count, sizeof *names, text_compare);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count && p->has_built_services; i++)
         if (i == 0 || strcmp(names[i], names[i - 1]) != 0)
             update_service(p, names[i]);
     for (size_t i = 0; i < count; i++)
@@ -506,8 +542,8 @@ static void check_kernel(struct proxy *p)
     cni_repair_run(p->cni, changed);
     bool missing = changed.ruleset && programmed &&
                    !(tables_are_ours(p) && (p->only_services || pod_network_has_rules(p->network)));
-    for (size_t i = 0; i < p->family_count && !p->everything; i++)
-        stale_attempts_run(&p->families[i].attempts, p->families[i].family, p->families[i].rules);
+    for (size_t i = 0; i < p->family_count && p->families[i].table.is_current; i++)
+        stale_attempts_run(&p->families[i].attempts, p->families[i].family, p->families[i].table.rules);
     p->check_kernel_at_ms = time_monotonic_ms() + KERNEL_WATCH_PERIOD_MS;
     pthread_mutex_lock(&p->lock);
     p->tables_missing |= missing;
@@ -554,10 +590,11 @@ static void *sync_thread(void *arg)
         return NULL;
     struct latency_batch programming = {0};
     int64_t last = 0, retry = 0, look = 0, pause_ms = 0;
-    p->everything = true;
+    p->revisit_at_ms = INT64_MAX;
+    p->revisit_delay_ms = REVISIT_FIRST_MS;
     bool routes_failed = false;
     pthread_mutex_lock(&p->lock);
-    while (wait_for_changes(p, retry ? retry : look)) {
+    while (wait_for_changes(p, MIN(retry ? retry : look, p->revisit_at_ms))) {
         if (last)
             pause_until(p, last + (pause_ms > p->min_sync_ms ? pause_ms : p->min_sync_ms));
         span_batch_begin(&p->steps, "program-service", "kube-proxy");
@@ -580,21 +617,27 @@ static void *sync_thread(void *arg)
         if (looking) {
             nodes = true;
             bool missing = last != 0 && !tables_are_ours(p);
-            for (size_t i = 0; missing && i < p->family_count; i++)
-                rules_recheck_udp(p->families[i].rules);
-            p->everything |= missing;
+            for (size_t i = 0; missing && i < p->family_count; i++) {
+                rules_recheck_udp(p->families[i].table.rules);
+                p->families[i].table.is_current = false;
+            }
             look = began + p->sync_ms;
         }
         if (nodes) {
             read_own_node(p);
             look_at_options(p);
-            follow_own_node(p);
+            bool all = follow_own_node(p) || !p->has_built_services;
+            if (follow_reserved_addresses(p) || all)
+                update_services(p, !all);
             if (p->behind_nat)
                 use_public_api_addresses(p);
         }
         sync_services(p, names, count);
         p->has_built_services = true;
+        if (began >= p->revisit_at_ms)
+            revisit_troubled(p);
         bool ok = program_rules(p);
+        schedule_revisit(p);
         span_batch_end(&p->steps, !ok, describe_step, p);
         if (ok) {
             latency_batch_observe(&programming);
@@ -639,7 +682,8 @@ static const struct informer_options watched_services = {
     .resource = "services",
     .label_selector = PROXIED,
     .fields = "spec status.loadBalancer -spec.selector -spec.ipFamilies -spec.ipFamilyPolicy "
-              "-spec.ports.targetPort -spec.ports.appProtocol metadata.labels",
+              "-spec.ports.targetPort -spec.ports.appProtocol metadata.labels "
+              "metadata.creationTimestamp",
     .strip = strip_service,
     .shares_json = true};
 static const struct informer_options watched_nodes = {
@@ -678,7 +722,7 @@ static void watch_slices(struct proxy *p, struct kube_client *client)
 static void free_families(struct proxy *p)
 {
     for (size_t i = 0; i < ARRAY_LEN(p->families); i++) {
-        rules_free(p->families[i].rules);
+        rules_free(p->families[i].table.rules);
         stale_attempts_clear(&p->families[i].attempts);
         service_ranges_clear(&p->families[i].ranges);
     }
@@ -717,6 +761,7 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     p->behind_nat = o->behind_nat;
     p->only_services = o->only_services;
     p->api_servers_file = o->api_servers_file;
+    p->api_url = o->api_url;
     p->health = health_checks_new(is_healthy, p);
     p->min_sync_ms = o->min_sync_ms;
     p->sync_ms = o->sync_ms;
@@ -824,6 +869,8 @@ void proxy_stop(struct proxy *p)
     span_batch_clear(&p->steps);
     free_families(p);
     health_checks_free(p->health);
+    reserved_addresses_clear(&p->reserved);
+    strmap_clear(&p->troubled, NULL);
     pod_network_free(p->network);
     kernel_watch_free(p->kernel);
     cni_repair_free(p->cni);

@@ -12,6 +12,7 @@ struct proxy;
 struct proxy_options {
     struct kube_client *client;
     const char *node_name;
+    const char *api_url;             /* as the kubeconfig names the API */
     const struct settings *settings; /* checked; outlives the proxy, as its strings do */
     const char *cni_conf_dir;        /* where the container runtime finds the CNI configuration */
     int64_t min_sync_ms;             /* changes that come within it are brought together */

@@ -4,6 +4,7 @@
 #include "common/base/legacy_address.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 #include "common/json/json_find.h"
 
 bool proxy_protocol_parse(const char *text, uint8_t *protocol)
@@ -29,6 +30,12 @@ static void add_port(struct proxy_slice *slice, const cJSON *port)
     ARRAY_GROW(slice->ports, slice->port_count);
     slice->ports[slice->port_count++] = (struct proxy_slice_port){
         mem_strdup(json_str_or(port, "name", "")), protocol, (uint16_t)number};
+}
+
+static int compare_ports(const void *left, const void *right)
+{
+    const struct proxy_slice_port *a = left, *b = right;
+    return a->protocol != b->protocol ? a->protocol - b->protocol : strcmp(a->name, b->name);
 }
 
 /* The API allows 1,000 endpoints in a slice, so the position fits. */
@@ -72,6 +79,7 @@ struct proxy_slice *proxy_slice_new(const cJSON *json, const char *node_name)
     const cJSON *endpoints = json_get(json, "endpoints"), *item;
     cJSON_ArrayForEach (item, json_get(json, "ports"))
         add_port(slice, item);
+    array_sort(slice->ports, slice->port_count, sizeof *slice->ports, compare_ports);
     slice->endpoints =
         mem_alloc(((size_t)cJSON_GetArraySize(endpoints) + 1) * sizeof *slice->endpoints);
     cJSON_ArrayForEach (item, endpoints)
@@ -94,10 +102,10 @@ void proxy_slice_free(void *proxy_slice)
 
 uint16_t proxy_slice_port(const struct proxy_slice *slice, const char *name, uint8_t protocol)
 {
-    for (size_t i = 0; i < slice->port_count; i++)
-        if (slice->ports[i].protocol == protocol && strcmp(slice->ports[i].name, name) == 0)
-            return slice->ports[i].number;
-    return 0;
+    const struct proxy_slice_port wanted = {.name = (char *)name, .protocol = protocol};
+    const struct proxy_slice_port *port =
+        array_search(&wanted, slice->ports, slice->port_count, sizeof wanted, compare_ports);
+    return port ? port->number : 0;
 }
 
 bool proxy_slice_hints_zone(const struct proxy_slice *slice,

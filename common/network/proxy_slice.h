@@ -29,8 +29,8 @@ struct proxy_slice_port {
 };
 
 struct proxy_slice {
-    int family; /* AF_INET or AF_INET6; 0 for other address types */
-    struct proxy_slice_port *ports;
+    int family;                     /* AF_INET or AF_INET6; 0 for other address types */
+    struct proxy_slice_port *ports; /* sorted */
     size_t port_count;
     struct proxy_slice_endpoint *endpoints;
     size_t endpoint_count;

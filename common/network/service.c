@@ -4,10 +4,12 @@
 #include "common/network/service.h"
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <string.h>
 #include "common/base/legacy_address.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 #include "common/base/strmap.h"
 
 static bool parse_ip(const char *text, int family, struct address *ip)
@@ -32,19 +34,6 @@ bool proxy_endpoints_contain(const struct proxy_endpoint *endpoints, size_t coun
         if (proxy_endpoint_equal(&endpoints[i], e))
             return true;
     return false;
-}
-
-const struct proxy_frontend *proxy_service_find_frontend(const struct proxy_service *s,
-                                                         uint8_t protocol, const struct address *ip,
-                                                         uint16_t port)
-{
-    for (size_t i = 0; s && i < s->frontend_count; i++) {
-        const struct proxy_frontend *f = &s->frontends[i];
-        if (f->port == port && s->groups[f->group].protocol == protocol &&
-            address_equal(&f->ip, ip))
-            return f;
-    }
-    return NULL;
 }
 
 struct proxy_group_index proxy_group_index_new(size_t most)
@@ -74,6 +63,13 @@ static void add_endpoint(struct proxy_group *g, struct proxy_endpoint e)
     g->endpoints[g->count++] = e;
 }
 
+/* An external IP, or a load balancer's address. */
+struct outside_address {
+    struct address ip;
+    enum proxy_frontend_kind kind;
+    struct strmap ports; /* those that its status lists, as port_key() names them */
+};
+
 struct builder {
     struct proxy_service *out;
     const cJSON *service;
@@ -82,6 +78,8 @@ struct builder {
     const struct proxy_node *node;
     int family;
     int affinity_seconds;
+    struct outside_address *addresses;
+    size_t address_count;
 };
 
 /* 0 if the slice has no such port, or is of the other family. */
@@ -125,7 +123,8 @@ static struct candidates find_candidates(const struct builder *b, const char *po
 {
     size_t most = 1;
     for (size_t i = 0; i < b->slice_count; i++)
-        most += b->slices[i]->endpoint_count;
+        if (slice_port(b, b->slices[i], port_name, protocol))
+            most += b->slices[i]->endpoint_count;
     struct candidates c = {.all.endpoints = mem_alloc(most * sizeof *c.all.endpoints),
                            .origins = mem_alloc(most * sizeof *c.origins)};
     struct proxy_group_index index = proxy_group_index_new(most);
@@ -240,14 +239,20 @@ static void add_frontend(struct builder *b, struct proxy_frontend f)
     s->frontends[s->frontend_count++] = f;
 }
 
-static void add_external_ips(struct builder *b, const cJSON *list, struct proxy_frontend f)
+static struct outside_address *add_address(struct builder *b, const struct address *ip,
+                                           enum proxy_frontend_kind kind)
 {
-    const cJSON *item;
-    cJSON_ArrayForEach(item, list)
-    {
-        if (cJSON_IsString(item) && parse_ip(item->valuestring, b->family, &f.ip))
-            add_frontend(b, f);
-    }
+    ARRAY_GROW(b->addresses, b->address_count);
+    b->addresses[b->address_count] = (struct outside_address){.ip = *ip, .kind = kind};
+    return &b->addresses[b->address_count++];
+}
+
+enum { PORT_KEY_SIZE = 32 };
+
+static const char *port_key(uint8_t protocol, int64_t number, char out[PORT_KEY_SIZE])
+{
+    snprintf(out, PORT_KEY_SIZE, "%d/%lld", protocol, (long long)number);
+    return out;
 }
 
 /* With ipMode Proxy the load balancer itself hands connections to node ports; packets to its
@@ -258,62 +263,93 @@ static bool parse_virtual_ip(const struct builder *b, const cJSON *ingress, stru
            parse_ip(json_str(ingress, "ip"), b->family, ip);
 }
 
+static void read_outside_addresses(struct builder *b, bool is_load_balancer)
+{
+    const cJSON *item, *port;
+    struct address ip;
+    cJSON_ArrayForEach (item, json_path(b->service, "spec.externalIPs"))
+        if (cJSON_IsString(item) && parse_ip(item->valuestring, b->family, &ip))
+            add_address(b, &ip, FRONTEND_EXTERNAL_IP);
+    cJSON_ArrayForEach (item, json_path(b->service, "status.loadBalancer.ingress")) {
+        if (!is_load_balancer || !parse_virtual_ip(b, item, &ip))
+            continue;
+        struct outside_address *address = add_address(b, &ip, FRONTEND_LOAD_BALANCER);
+        cJSON_ArrayForEach (port, json_get(item, "ports")) {
+            char key[PORT_KEY_SIZE];
+            uint8_t protocol = 0;
+            proxy_protocol_parse(json_str(port, "protocol"), &protocol);
+            strmap_add(&address->ports, port_key(protocol, json_int(port, "port", 0), key));
+        }
+    }
+}
+
+static int compare_ranges(const void *left, const void *right)
+{
+    const struct range *a = left, *b = right;
+    return (a->first > b->first) - (a->first < b->first);
+}
+
+static struct ranges ranges_of(struct range *all, size_t count)
+{
+    struct ranges r = {0};
+    array_sort(all, count, sizeof *all, compare_ranges);
+    for (size_t i = 0; i < count; i++) {
+        struct range *last = r.count ? &r.items[r.count - 1] : NULL;
+        if (last && (last->last >= all[i].first || last->last + 1 == all[i].first)) {
+            last->last = all[i].last > last->last ? all[i].last : last->last;
+            continue;
+        }
+        ARRAY_GROW(r.items, r.count);
+        r.items[r.count++] = all[i];
+    }
+    return r;
+}
+
 #define SPACES " \t\n\v\f\r"
 
-static void read_source_ranges(const struct builder *b, struct proxy_frontend *f)
+static void read_source_ranges(const struct builder *b)
 {
-    const cJSON *item;
-    cJSON_ArrayForEach(item, json_path(b->service, "spec.loadBalancerSourceRanges"))
-    {
-        struct range r;
+    const cJSON *item, *list = json_path(b->service, "spec.loadBalancerSourceRanges");
+    cleanup_free struct range *all =
+        mem_alloc(((size_t)cJSON_GetArraySize(list) + b->address_count + 1) * sizeof *all);
+    range_number node = range_number_of(&b->node->ip);
+    size_t count = 0;
+    bool has_node = false;
+    cJSON_ArrayForEach (item, list) {
         int family;
         /* The API allows spaces around a range. */
         const char *text = cJSON_IsString(item) ? item->valuestring : "";
         text += strspn(text, SPACES);
         cleanup_free char *cidr = mem_strndup(text, strcspn(text, SPACES));
-        if (range_of_cidr(cidr, &family, &r) && family == b->family) {
-            f->firewalled = true;
-            ranges_add(&f->sources, r.first, r.last);
-        }
+        if (!range_of_cidr(cidr, &family, &all[count]) || family != b->family)
+            continue;
+        has_node |= b->node->ip.family && all[count].first <= node && node <= all[count].last;
+        count++;
     }
-    if (!b->node->ip.family || !ranges_contain(&f->sources, range_number_of(&b->node->ip)))
-        return;
     /* A node that has a load balancer's address on an interface sends from that address. */
-    cJSON_ArrayForEach (item, json_path(b->service, "status.loadBalancer.ingress")) {
-        struct address ip;
-        if (parse_virtual_ip(b, item, &ip))
-            ranges_add(&f->sources, range_number_of(&ip), range_number_of(&ip));
+    for (size_t i = 0; has_node && i < b->address_count; i++) {
+        range_number ip = range_number_of(&b->addresses[i].ip);
+        if (b->addresses[i].kind == FRONTEND_LOAD_BALANCER)
+            all[count++] = (struct range){ip, ip};
     }
+    b->out->sources = ranges_of(all, count);
 }
 
 /* An address that lists its ports has no others. On a node's own address, this keeps a port that
  * was just added to the Service from being taken from the node before the controller allows it. */
-static bool ingress_has_port(const cJSON *ingress, uint16_t number, uint8_t protocol)
+static void add_outside_frontends(struct builder *b, struct proxy_frontend f)
 {
-    const cJSON *ports = json_get(ingress, "ports"), *port;
-    cJSON_ArrayForEach (port, ports) {
-        uint8_t listed;
-        if (json_int(port, "port", 0) == number &&
-            proxy_protocol_parse(json_str(port, "protocol"), &listed) && listed == protocol)
-            return true;
-    }
-    return cJSON_GetArraySize(ports) == 0;
-}
-
-static void add_load_balancers(struct builder *b, const cJSON *ingress, struct proxy_frontend f)
-{
-    const cJSON *item;
-    cJSON_ArrayForEach(item, ingress)
-    {
-        if (!parse_virtual_ip(b, item, &f.ip))
-            continue;
-        if (!ingress_has_port(item, f.port, b->out->groups[f.group].protocol)) {
+    char key[PORT_KEY_SIZE];
+    port_key(b->out->groups[f.group].protocol, f.port, key);
+    for (size_t i = 0; i < b->address_count; i++) {
+        const struct outside_address *address = &b->addresses[i];
+        if (address->ports.count && !strmap_has(&address->ports, key)) {
             b->out->has_unlisted_port = true;
             continue;
         }
-        f.firewalled = false;
-        f.sources = (struct ranges){0};
-        read_source_ranges(b, &f);
+        f.ip = address->ip;
+        f.kind = address->kind;
+        f.firewalled = f.kind == FRONTEND_LOAD_BALANCER && b->out->sources.count > 0;
         add_frontend(b, f);
     }
 }
@@ -339,14 +375,11 @@ static void add_port(struct builder *b, const cJSON *port)
     if (number <= 0 || number > 65535 || !proxy_protocol_parse(json_str(port, "protocol"), &protocol))
         return;
     bool external = strcmp(type, "NodePort") == 0 || strcmp(type, "LoadBalancer") == 0;
-    const cJSON *external_ips = json_path(b->service, "spec.externalIPs");
-    const cJSON *ingress = json_path(b->service, "status.loadBalancer.ingress");
     bool local_inside =
         strcmp(json_str_or(b->service, "spec.internalTrafficPolicy", ""), "Local") == 0;
     bool local_outside =
         strcmp(json_str_or(b->service, "spec.externalTrafficPolicy", ""), "Local") == 0;
-    bool has_outside = (external && node_port > 0) || cJSON_GetArraySize(external_ips) > 0 ||
-                       cJSON_GetArraySize(ingress) > 0;
+    bool has_outside = (external && node_port > 0) || b->address_count > 0;
 
     struct candidates candidates = find_candidates(b, name, protocol);
     size_t all = SIZE_MAX, local = SIZE_MAX;
@@ -366,9 +399,7 @@ static void add_port(struct builder *b, const cJSON *port)
     /* Local is for those who come from outside and may choose their node. */
     f.has_inside = local_outside;
     f.inside_group = all;
-    add_external_ips(b, external_ips, f);
-    if (strcmp(type, "LoadBalancer") == 0)
-        add_load_balancers(b, ingress, f);
+    add_outside_frontends(b, f);
     if (external && node_port > 0 && node_port <= 65535) {
         f.ip = (struct address){0};
         f.port = (uint16_t)node_port;
@@ -380,23 +411,51 @@ static void add_port(struct builder *b, const cJSON *port)
  * Service lacks. */
 static size_t count_local_ready(const struct builder *b)
 {
-    cleanup_strmap struct strmap ports = {0}, addresses = {0};
+    cleanup_strmap struct strmap ready = {0};
     for (size_t i = 0; i < b->slice_count; i++) {
-        for (size_t j = 0; j < b->slices[i]->port_count; j++) {
-            const struct proxy_slice_port *port = &b->slices[i]->ports[j];
-            cleanup_free char *key = mem_printf("%s/%d", port->name, port->protocol);
-            if (strmap_has(&ports, key))
-                continue;
-            strmap_add(&ports, key);
-            struct candidates c = find_candidates(b, port->name, port->protocol);
+        const struct proxy_slice *slice = b->slices[i];
+        cleanup_strmap struct strmap seen = {0};
+        /* Backwards, because the last local entry for an address counts: see replaces(). */
+        for (size_t j = slice->endpoint_count; slice->port_count && j-- > 0;) {
+            const struct proxy_slice_endpoint *e = &slice->endpoints[j];
             char text[ADDRESS_TEXT_MAX];
-            for (size_t k = 0; k < c.all.count; k++)
-                if (c.origins[k].endpoint->ready && c.origins[k].endpoint->local)
-                    strmap_add(&addresses, address_text(&c.all.endpoints[k].ip, text));
-            candidates_clear(&c);
+            if (e->local && e->ip.family == b->family &&
+                strmap_add(&seen, address_text(&e->ip, text)) && e->ready)
+                strmap_add(&ready, text);
         }
     }
-    return addresses.count;
+    return ready.count;
+}
+
+/* The work of building the frontends and groups, in the unit of PROXY_SERVICE_SIZE_MAX. */
+static size_t estimate_size(const struct builder *b)
+{
+    enum { SLICE_LOOKUPS_PER_ENTRY = 10 };
+    size_t ports = (size_t)cJSON_GetArraySize(json_path(b->service, "spec.ports"));
+    size_t size = ports * (1 + b->address_count) + ports * b->slice_count / SLICE_LOOKUPS_PER_ENTRY;
+    for (size_t i = 0; i < b->slice_count; i++) {
+        const struct proxy_slice *slice = b->slices[i];
+        if (slice->family == b->family)
+            size += (slice->port_count < ports ? slice->port_count : ports) * slice->endpoint_count;
+    }
+    return size;
+}
+
+static void add_ports(struct builder *b, bool is_load_balancer)
+{
+    read_outside_addresses(b, is_load_balancer);
+    size_t size = estimate_size(b);
+    if (size > PROXY_SERVICE_SIZE_MAX) {
+        b->out->refused_size = size;
+    } else {
+        read_source_ranges(b);
+        const cJSON *port;
+        cJSON_ArrayForEach (port, json_path(b->service, "spec.ports"))
+            add_port(b, port);
+    }
+    for (size_t i = 0; i < b->address_count; i++)
+        strmap_clear(&b->addresses[i].ports, NULL);
+    free(b->addresses);
 }
 
 struct proxy_service *proxy_service_of_slices(const cJSON *service,
@@ -426,11 +485,7 @@ struct proxy_service *proxy_service_of_slices(const cJSON *service,
             json_int(service, "spec.sessionAffinityConfig.clientIP.timeoutSeconds", 10800);
         b.affinity_seconds = seconds > 0 && seconds <= 86400 ? (int)seconds : 10800;
     }
-    const cJSON *port;
-    cJSON_ArrayForEach(port, json_path(service, "spec.ports"))
-    {
-        add_port(&b, port);
-    }
+    add_ports(&b, strcmp(type, "LoadBalancer") == 0);
     int64_t health = json_int(service, "spec.healthCheckNodePort", 0);
     if (strcmp(type, "LoadBalancer") == 0 && health > 0 && health <= 65535 &&
         strcmp(json_str_or(service, "spec.externalTrafficPolicy", ""), "Local") == 0) {
@@ -462,8 +517,7 @@ void proxy_service_free(struct proxy_service *s)
         free(s->groups[i].name);
         free(s->groups[i].endpoints);
     }
-    for (size_t i = 0; i < s->frontend_count; i++)
-        ranges_clear(&s->frontends[i].sources);
+    ranges_clear(&s->sources);
     free(s->groups);
     free(s->frontends);
     free(s->name);

@@ -41,8 +41,16 @@ struct proxy_group_index proxy_group_index_new(size_t most);
 uint32_t *proxy_group_index_slot(const struct proxy_group_index *index, const struct proxy_group *g,
                                  const struct proxy_endpoint *e);
 
+/* In the order of precedence, when several Services want one address and port. */
+enum proxy_frontend_kind {
+    FRONTEND_ALLOCATED, /* a cluster IP or a node port, which the API gives to one Service */
+    FRONTEND_LOAD_BALANCER,
+    FRONTEND_EXTERNAL_IP,
+};
+
 /* An address and port at which a group is reached. */
 struct proxy_frontend {
+    enum proxy_frontend_kind kind;
     struct address ip; /* none: a node port, at any address of the node */
     uint16_t port;
     bool masquerade; /* endpoints must see the node as the client, so that answers come back this
@@ -51,9 +59,15 @@ struct proxy_frontend {
     bool has_inside; /* pods and processes of this node go to another group: */
     size_t inside_group;  /* index */
     size_t serving_group; /* index; for UDP, the endpoints with which flows may stay */
-    bool firewalled;      /* only clients of these addresses are let in */
-    struct ranges sources;
+    bool firewalled;      /* only the Service's `sources` are let in */
+    /* The caller may set these two. */
+    bool is_on_node;     /* the address is a node's, and so has node ports too */
+    const char *used_by; /* static text: who else needs the address and port; NULL: nobody */
 };
+
+/* The most that a Service may ask of a node, in entries of its tables: about one for each port at
+ * each address, and one for each endpoint of those. */
+enum { PROXY_SERVICE_SIZE_MAX = 100000 };
 
 struct proxy_service {
     char *name; /* "namespace/service" */
@@ -62,6 +76,8 @@ struct proxy_service {
     size_t group_count;
     struct proxy_frontend *frontends;
     size_t frontend_count;
+    struct ranges sources;  /* loadBalancerSourceRanges */
+    size_t refused_size;    /* not 0: the size is above the limit, and nothing was built */
     bool has_unlisted_port; /* left out at a load balancer's address that lists other ports */
     uint16_t health_port; /* where load balancers ask whether this node has endpoints; 0: nowhere */
     size_t local_ready;   /* endpoints of this node, for the answer */
@@ -87,7 +103,3 @@ bool proxy_endpoint_equal(const struct proxy_endpoint *a,
                           const struct proxy_endpoint *b); /* same address and port */
 bool proxy_endpoints_contain(const struct proxy_endpoint *endpoints, size_t count,
                              const struct proxy_endpoint *e);
-/* No address: a node port. NULL when there is no such frontend, or s is NULL. */
-const struct proxy_frontend *proxy_service_find_frontend(const struct proxy_service *s,
-                                                         uint8_t protocol, const struct address *ip,
-                                                         uint16_t port);

@@ -39,13 +39,10 @@ static bool is_own_address(const struct dump *d, const struct address *ip)
 static bool is_stale(const struct dump *d, const struct address *to, uint16_t port,
                      const struct proxy_endpoint *reached)
 {
-    for (size_t i = 0; i < d->frontends->count; i++) {
-        const struct rules_udp *f = &d->frontends->items[i];
-        if (f->port != port || (f->ip.family ? !address_equal(&f->ip, to) : !is_own_address(d, to)))
-            continue;
-        return !proxy_endpoints_contain(f->endpoints, f->count, reached);
-    }
-    return false;
+    const struct rules_udp *f = rules_udp_find(d->frontends, to, port);
+    if (!f && is_own_address(d, to))
+        f = rules_udp_find(d->frontends, &(struct address){0}, port);
+    return f && !proxy_endpoints_contain(f->endpoints, f->count, reached);
 }
 
 static void read_address(const struct dump *d, struct nf_conntrack *ct, enum nf_conntrack_attr v4,

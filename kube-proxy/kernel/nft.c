@@ -37,15 +37,19 @@ static int shown_length(const char *line)
     return n > 300 ? 300 : (int)n;
 }
 
-bool nft_run(struct nft *n, const char *commands, struct error **err)
+static bool run(struct nft *n, const char *commands, bool is_part, struct error **err)
 {
     bool ok = nft_run_cmd_from_buffer(n->ctx, commands) == 0;
     /* Getting the buffers also empties them. */
     const char *message = nft_ctx_get_error_buffer(n->ctx);
     nft_ctx_get_output_buffer(n->ctx);
     cleanup_free char *first = NULL, *second = NULL;
-    if (!ok && message && strstr(message, strerror(EMSGSIZE)) && nft_split(commands, &first, &second))
-        return nft_run(n, first, err) && nft_run(n, second, err);
+    bool too_large = !ok && message && strstr(message, strerror(EMSGSIZE));
+    if (too_large && nft_split(commands, &first, &second))
+        return run(n, first, true, err) && run(n, second, true, err);
+    /* A part that is only checked lacks what the parts before it would have made. */
+    if (is_part && !too_large && nft_ctx_get_dry_run(n->ctx))
+        return true;
     if (!ok) {
         /* Its first line tells what is wrong, the second repeats the command, which may be long. */
         const char *text = message && *message ? message : "unknown error";
@@ -54,6 +58,23 @@ bool nft_run(struct nft *n, const char *commands, struct error **err)
         error_setf(err, "nftables: %.*s%s%.*s", shown_length(text), text, *command ? ": " : "",
                    shown_length(command), command);
     }
+    return ok;
+}
+
+bool nft_run(struct nft *n, const char *commands, struct error **err)
+{
+    return run(n, commands, false, err);
+}
+
+/* With a context of its own, because libnftables 1.0.6 caches what it has only checked. */
+bool nft_check(const char *commands, struct error **err)
+{
+    struct nft *n = nft_new(err);
+    if (!n)
+        return false;
+    nft_ctx_set_dry_run(n->ctx, true);
+    bool ok = nft_run(n, commands, err);
+    nft_free(n);
     return ok;
 }
 

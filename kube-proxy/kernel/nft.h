@@ -14,6 +14,9 @@ void nft_free(struct nft *n);
 /* All of the commands or none of them. The exception is a user namespace, where a socket's buffer
  * cannot be enlarged: there, a transaction of more than about 200 KB is sent in parts. */
 bool nft_run(struct nft *n, const char *commands, struct error **err);
+/* Would nft_run() succeed? Changes nothing. Of a transaction that must be sent in parts, it only
+ * finds out whether the parts are small enough. */
+bool nft_check(const char *commands, struct error **err);
 /* Appends the commands that remove a table, such as "ip kube-proxy", if it exists. */
 void nft_print_removal(struct buf *out, const char *table);
 /* In several transactions, each with a part of the elements: in a third less time and a tenth of

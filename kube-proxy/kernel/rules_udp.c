@@ -1,43 +1,41 @@
 #include "kube-proxy/kernel/rules_udp.h"
-#include <netinet/in.h>
 #include <string.h>
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 #include "common/program/features.h"
 
-static void add_endpoints(struct rules_udp *u, const struct proxy_group *g)
+void rules_udp_add(struct rules_udp_list *l, struct rules_udp frontend,
+                   const struct proxy_group *serving)
 {
-    if (g->count == 0)
+    frontend.endpoints = serving ? serving->endpoints : NULL;
+    frontend.count = serving ? serving->count : 0;
+    /* Before 1.37, flows stay as long as there is no other endpoint for them. */
+    if (frontend.count == 0 && emulated_minor() < 37)
         return;
-    u->endpoints = mem_realloc(u->endpoints, (u->count + g->count) * sizeof *u->endpoints);
-    memcpy(u->endpoints + u->count, g->endpoints, g->count * sizeof *g->endpoints);
-    u->count += g->count;
+    ARRAY_GROW(l->items, l->count);
+    l->items[l->count++] = frontend;
 }
 
-void rules_udp_add(struct rules_udp_list *l, const struct proxy_service *frontends,
-                   const struct proxy_service *now)
+static int compare_frontends(const void *left, const void *right)
 {
-    for (size_t i = 0; frontends && i < frontends->frontend_count; i++) {
-        const struct proxy_frontend *f = &frontends->frontends[i];
-        if (frontends->groups[f->group].protocol != IPPROTO_UDP)
-            continue;
-        const struct proxy_frontend *current =
-            proxy_service_find_frontend(now, IPPROTO_UDP, &f->ip, f->port);
-        const struct proxy_group *serving = current ? &now->groups[current->serving_group] : NULL;
-        /* Before 1.37, flows stay as long as there is no other endpoint for them. */
-        if ((!serving || serving->count == 0) && emulated_minor() < 37)
-            continue;
-        ARRAY_GROW(l->items, l->count);
-        struct rules_udp *u = &l->items[l->count++];
-        *u = (struct rules_udp){.ip = f->ip, .port = f->port};
-        if (serving)
-            add_endpoints(u, serving);
-    }
+    const struct rules_udp *a = left, *b = right;
+    return a->port != b->port ? a->port - b->port : memcmp(&a->ip, &b->ip, sizeof a->ip);
+}
+
+void rules_udp_sort(struct rules_udp_list *l)
+{
+    array_sort(l->items, l->count, sizeof *l->items, compare_frontends);
+}
+
+const struct rules_udp *rules_udp_find(const struct rules_udp_list *l, const struct address *ip,
+                                       uint16_t port)
+{
+    const struct rules_udp wanted = {.ip = *ip, .port = port};
+    return array_search(&wanted, l->items, l->count, sizeof wanted, compare_frontends);
 }
 
 void rules_udp_clear(struct rules_udp_list *l)
 {
-    for (size_t i = 0; i < l->count; i++)
-        free(l->items[i].endpoints);
     free(l->items);
     *l = (struct rules_udp_list){0};
 }

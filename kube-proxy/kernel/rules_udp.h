@@ -10,15 +10,18 @@
 struct rules_udp {
     struct address ip; /* none: a node port */
     uint16_t port;
-    struct proxy_endpoint *endpoints;
+    const struct proxy_endpoint *endpoints; /* borrowed */
     size_t count;
 };
 struct rules_udp_list {
     struct rules_udp *items;
     size_t count;
 };
-/* Adds the frontends of one state of the Service with their serving endpoints in the other;
- * NULL: no such Service. */
-void rules_udp_add(struct rules_udp_list *l, const struct proxy_service *frontends,
-                   const struct proxy_service *now);
+/* serving: the endpoints with which its flows may stay; NULL if no Service has the frontend. */
+void rules_udp_add(struct rules_udp_list *l, struct rules_udp frontend,
+                   const struct proxy_group *serving);
+void rules_udp_sort(struct rules_udp_list *l);
+/* Searches a sorted list; NULL if the frontend is not in it. */
+const struct rules_udp *rules_udp_find(const struct rules_udp_list *l, const struct address *ip,
+                                       uint16_t port);
 void rules_udp_clear(struct rules_udp_list *l);

@@ -1,19 +1,19 @@
 /* From the state of Services to elements of the table's maps, and the difference to what is there.
  * Each Service is rendered as a sorted list of texts and compared with its last list, never with
  * the kernel: after a failed transaction the whole table must be written. Numbered endpoints are
- * compared as arrays, and only those that differ become text. An address that two Services want
- * stays with the one that first had endpoints for it. */
+ * compared as arrays, and only those that differ become text. Rendering waits until a transaction
+ * is taken, because a transaction cannot delete an element that it adds. */
 #include "kube-proxy/services/rules.h"
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
 #include "common/base/fnv.h"
-#include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
 #include "common/base/strmap.h"
 #include "kube-proxy/kernel/element_list.h"
 #include "kube-proxy/services/rules_table.h"
+#include "kube-proxy/services/service_size.h"
 
 /* What a Service has besides elements of maps; their texts are told apart from those by the same
  * first character. */
@@ -21,17 +21,17 @@ enum {
     OWN_CHAIN = RULES_MAP_COUNT, /* "name\nrules" */
     OWN_CLIENTS,                 /* "name" of a set of clients */
     SHARED_CHAIN,                /* "name" of a chain that any Service may use */
-    CLAIM,                       /* an address or a node port that no other Service has */
 };
 
 /* A Service as it is in the table. */
 struct applied {
-    struct proxy_service
-        *service; /* each group's endpoints in the order of their numbers in the map */
+    struct proxy_service *service;  /* each group's endpoints in the order of their numbers */
+    struct proxy_service *rendered; /* what the elements are made of; may be the same */
+    size_t size;                    /* as it counts for its namespace */
+    char *left_out;                 /* why nothing of it is in the table, or NULL */
     struct element_list
         elements;  /* sorted: one character for the map, then "key" or "key : value" */
     struct strmap targets; /* one character for the map, then a frontend's key -> its group */
-    bool conflict; /* an address was left out because another Service has it */
 };
 
 /* Elements of one map as commands; after this many bytes another one begins, lest a whole table be
@@ -46,17 +46,20 @@ struct commands {
 struct rules {
     struct rules_options options; /* its strings are owned */
     struct strmap services;       /* name -> struct applied */
-    struct strmap claims;         /* as text of the element -> struct applied that has it */
+    struct strmap dirty;          /* names of the Services that must be rendered */
+    struct strmap unconfirmed;    /* names of those with changes that the kernel may refuse */
+    struct strmap problems;       /* name -> struct rules_problem */
+    struct strmap namespace_sizes;
+    struct claims claims;
     struct strmap counted;        /* as text of the element -> how many Services have it */
     struct strmap chains;         /* chains that any Service may use, made since the last whole
                                    table -> self */
     struct strmap chain_users;    /* of those chains -> how many Services use it */
     struct strmap own;            /* names of chains and sets that one Service has -> self */
     bool garbage;                 /* some of those may be left in the kernel without a Service */
-    bool claims_released;         /* since conflicts were looked at */
     struct buf declared, filled;  /* new chains and sets, and then rules */
     struct commands removed[RULES_MAP_COUNT], added[RULES_MAP_COUNT];
-    struct rules_udp_list udp;
+    struct strmap udp; /* frontend_key() -> struct rules_udp, of the frontends that changed */
 };
 
 bool rules_configure(struct rules *r, const struct rules_options *o)
@@ -80,7 +83,10 @@ struct rules *rules_new(const struct rules_options *o)
 static void applied_free(void *p)
 {
     struct applied *a = p;
+    if (a->rendered != a->service)
+        proxy_service_free(a->rendered);
     proxy_service_free(a->service);
+    free(a->left_out);
     element_list_clear(&a->elements);
     strmap_clear(&a->targets, NULL);
     free(a);
@@ -101,13 +107,17 @@ void rules_free(struct rules *r)
     if (!r)
         return;
     strmap_clear(&r->services, applied_free);
-    strmap_clear(&r->claims, NULL);
+    strmap_clear(&r->dirty, NULL);
+    strmap_clear(&r->unconfirmed, NULL);
+    strmap_clear(&r->problems, free);
+    strmap_clear(&r->namespace_sizes, NULL);
+    claims_clear(&r->claims);
     strmap_clear(&r->counted, NULL);
     strmap_clear(&r->chains, NULL);
     strmap_clear(&r->chain_users, NULL);
     strmap_clear(&r->own, NULL);
     drop_changes(r);
-    rules_udp_clear(&r->udp);
+    strmap_clear(&r->udp, free);
     rules_options_clear(&r->options);
     free(r);
 }
@@ -149,10 +159,9 @@ static void need_chain(struct rules *r, struct element_list *l, const char *name
     }
 }
 
-static char *affinity_chain(struct rules *r, const struct proxy_group *g, struct element_list *l)
+static void print_affinity(const struct rules *r, const struct proxy_group *g, struct buf *rules,
+                           struct element_list *l)
 {
-    char *name = hashed_name("service", g->name);
-    cleanup_buf struct buf rules = {0};
     struct element_list clients = {0};
     /* The port's groups share what is remembered: it is of clients and endpoints. */
     size_t service = strcspn(g->name, ":");
@@ -166,25 +175,25 @@ static char *affinity_chain(struct rules *r, const struct proxy_group *g, struct
         element_list_append(&clients, set);
         element_list_add(l, "%c%s", 'a' + OWN_CLIENTS, set);
     }
-    rules_print_affinity(&rules, &r->options, g, clients.items);
+    rules_print_affinity(rules, &r->options, g, clients.items);
     element_list_clear(&clients);
+}
+
+static char *own_endpoints_chain(struct rules *r, const struct proxy_group *g, struct element_list *l)
+{
+    char *name = hashed_name("service", g->name);
+    cleanup_buf struct buf rules = {0};
+    if (g->affinity_seconds > 0)
+        print_affinity(r, g, &rules, l);
+    else
+        rules_print_spread(&rules, &r->options, g);
     need_chain(r, l, name, buf_str(&rules));
     return name;
 }
 
-/* The port that all of the group's endpoints have; 0: they have several. */
-static uint16_t common_port(const struct proxy_group *g)
-{
-    for (size_t i = 1; i < g->count; i++)
-        if (g->endpoints[i].port != g->endpoints[0].port)
-            return 0;
-    return g->endpoints[0].port;
-}
-
-/* Leads to one of the group's endpoints, which `targets` has for the frontend where they are
- * numbered. */
-static char *endpoints_chain(struct rules *r, const struct proxy_group *g, enum rules_map targets,
-                             struct element_list *l)
+/* Leads to one of the endpoints that `targets` has for the frontend. */
+static char *pick_chain(struct rules *r, enum rules_map targets, size_t count, uint16_t port,
+                        struct element_list *l)
 {
     static const char *const kinds[RULES_MAP_COUNT] = {
         [RULES_TARGETS] = "pick",
@@ -192,18 +201,20 @@ static char *endpoints_chain(struct rules *r, const struct proxy_group *g, enum 
         [RULES_LOCAL_TARGETS] = "local-pick",
         [RULES_LOCAL_NODE_TARGETS] = "local-node-pick",
     };
-    if (g->affinity_seconds > 0)
-        return affinity_chain(r, g, l);
-    uint16_t port = common_port(g);
-    char *name = port ? mem_printf("%s-%zu-%u", kinds[targets], g->count, port)
-                      : hashed_name("service", g->name);
+    char *name = mem_printf("%s-%zu-%u", kinds[targets], count, port);
     if (reuse_chain(r, name, l))
         return name;
     cleanup_buf struct buf rules = {0};
-    if (port)
-        rules_print_pick(&rules, &r->options, targets, g->count, port);
-    else
-        rules_print_spread(&rules, &r->options, g);
+    rules_print_pick(&rules, &r->options, targets, count, port);
+    need_chain(r, l, name, buf_str(&rules));
+    return name;
+}
+
+static char *firewall_chain(struct rules *r, const struct proxy_service *s, struct element_list *l)
+{
+    char *name = hashed_name("service-sources", s->name);
+    cleanup_buf struct buf rules = {0};
+    rules_print_firewall(&rules, &r->options, &s->sources);
     need_chain(r, l, name, buf_str(&rules));
     return name;
 }
@@ -248,98 +259,73 @@ static void hairpin_elements(const struct proxy_group *g, bool from_any_node, st
     }
 }
 
-static void note_targets(struct applied *a, const struct proxy_group *g, enum rules_map targets,
-                         const char *key)
+/* What the frontends of a group share, so that it is rendered once. */
+struct group_parts {
+    uint16_t port;       /* of service_numbered_port() */
+    char *chain;         /* its own, if it has no such port */
+    bool has_hairpin[2]; /* by from_any_node */
+};
+
+struct rendering {
+    struct rules *rules;
+    struct applied *applied;
+    struct element_list *elements;
+    struct group_parts *groups;
+    char *firewall; /* the chain */
+};
+
+/* Returns the chain that leads from the frontend to one of the group's endpoints. */
+static char *group_elements(struct rendering *c, size_t group, enum rules_map targets,
+                            const char *key, bool from_any_node)
 {
-    if (g->affinity_seconds == 0 && g->count > 0 && common_port(g)) {
-        cleanup_free char *name = mem_printf("%c%s", 'a' + (int)targets, key);
-        strmap_put(&a->targets, name, g);
-    }
+    enum { FEW_GROUPS = 8 };
+    const struct proxy_service *s = c->applied->service;
+    const struct proxy_group *g = &s->groups[group];
+    struct group_parts *parts = &c->groups[group];
+    if (!parts->has_hairpin[from_any_node])
+        hairpin_elements(g, from_any_node, c->elements);
+    parts->has_hairpin[from_any_node] = true;
+    if (!parts->port && !parts->chain)
+        parts->chain = own_endpoints_chain(c->rules, g, c->elements);
+    if (!parts->port)
+        return mem_strdup(parts->chain);
+    cleanup_free char *name = mem_printf("%c%s", 'a' + (int)targets, key);
+    strmap_put(&c->applied->targets, name, g);
+    if (s->group_count <= FEW_GROUPS)
+        return pick_chain(c->rules, targets, g->count, parts->port, c->elements);
+    element_list_add(c->elements, "%c%s : %u", 'a' + (int)rules_ports_of(targets), key, parts->port);
+    return pick_chain(c->rules, targets, g->count, 0, c->elements);
 }
 
-enum { FRONTEND_KEY_MAX = 72 };
-
-static void print_frontend_key(char key[FRONTEND_KEY_MAX], uint8_t protocol,
-                               const struct address *ip, uint16_t port)
+static void frontend_elements(struct rendering *c, const struct proxy_frontend *f)
 {
-    char text[ADDRESS_TEXT_MAX];
-    /* The protocol's number: for a name, nft reads /etc/protocols each time. */
-    if (ip->family)
-        snprintf(key, FRONTEND_KEY_MAX, "%s . %d . %d", address_text(ip, text), protocol, port);
-    else
-        snprintf(key, FRONTEND_KEY_MAX, "%d . %d", protocol, port);
-}
-
-/* Each has one Service for an address, so that one without endpoints does not keep it from another. */
-enum claim { CLAIM_ENDPOINTS = 'e', CLAIM_NO_ENDPOINTS = 'n', CLAIM_FIREWALL = 'f' };
-
-const struct proxy_service *rules_find_service(const struct rules *r, uint8_t protocol,
-                                               const struct address *ip, uint16_t port)
-{
-    char text[2 + FRONTEND_KEY_MAX] = {'a' + CLAIM, CLAIM_ENDPOINTS};
-    print_frontend_key(text + 2, protocol, ip, port);
-    const struct applied *owner = strmap_get(&r->claims, text);
-    text[1] = CLAIM_NO_ENDPOINTS;
-    if (!owner)
-        owner = strmap_get(&r->claims, text);
-    return owner ? owner->service : NULL;
-}
-
-/* Claims the frontend's address; false when another Service has it. */
-static bool claim(struct rules *r, struct applied *owner, enum claim what, const char *key,
-                  struct element_list *l)
-{
-    cleanup_free char *text = mem_printf("%c%c%s", 'a' + CLAIM, what, key);
-    struct applied *now = strmap_get(&r->claims, text);
-    if (now && now != owner) {
-        owner->conflict = true;
-        return false;
-    }
-    if (!now)
-        strmap_put(&r->claims, text, owner);
-    element_list_append(l, text);
-    return true;
-}
-
-static void firewall_elements(const struct rules *r, const struct proxy_frontend *f,
-                              const char *key, struct element_list *l)
-{
-    element_list_add(l, "%c%s : goto check-source", 'a' + RULES_FIREWALL, key);
-    for (size_t i = 0; i < f->sources.count; i++) {
-        cleanup_buf struct buf range = {0};
-        ranges_print_addresses(&(struct ranges){&f->sources.items[i], 1}, r->options.family,
-                               &range);
-        element_list_add(l, "%c%s . %s", 'a' + RULES_SOURCES, key, range.data);
-    }
-}
-
-static void frontend_elements(struct rules *r, struct applied *a, const struct proxy_frontend *f,
-                              struct element_list *l)
-{
-    const struct proxy_group *outside = &a->service->groups[f->group];
-    const struct proxy_group *g = f->has_inside ? &a->service->groups[f->inside_group] : outside;
+    struct rules *r = c->rules;
+    struct element_list *l = c->elements;
+    const struct proxy_service *s = c->applied->service;
+    size_t group = f->has_inside ? f->inside_group : f->group;
+    const struct proxy_group *outside = &s->groups[f->group], *g = &s->groups[group];
     bool by_port = !f->ip.family;
     char key[FRONTEND_KEY_MAX];
-    print_frontend_key(key, g->protocol, &f->ip, f->port);
+    frontend_key(key, g->protocol, &f->ip, f->port);
     bool refuses_everybody = r->options.mode == PROXY_MODE_IPTABLES && g->count == 0;
-    if (f->firewalled && !refuses_everybody && claim(r, a, CLAIM_FIREWALL, key, l))
-        firewall_elements(r, f, key, l);
-    if (outside->count == 0 && claim(r, a, CLAIM_NO_ENDPOINTS, key, l))
+    if (f->firewalled && !refuses_everybody && !ranges_all(&s->sources, r->options.family)) {
+        if (!c->firewall)
+            c->firewall = firewall_chain(r, s, l);
+        element_list_add(l, "%c%s : goto %s", 'a' + RULES_FIREWALL, key, c->firewall);
+    }
+    if (outside->count == 0)
         element_list_add(l, "%c%s : %s",
                          'a' + (by_port ? RULES_NO_ENDPOINT_NODE_PORTS : RULES_NO_ENDPOINTS), key,
                          outside->elsewhere ? "drop" : "goto reject-service");
-    if (g->count == 0 || !claim(r, a, CLAIM_ENDPOINTS, key, l))
+    if (g->count == 0)
         return;
     enum rules_map targets = by_port ? RULES_NODE_TARGETS : RULES_TARGETS;
-    note_targets(a, g, targets, key);
-    hairpin_elements(g, f->has_inside, l);
-    cleanup_free char *to_endpoints = endpoints_chain(r, g, targets, l), *whole = NULL;
+    cleanup_free char *to_endpoints = group_elements(c, group, targets, key, f->has_inside),
+                      *whole = NULL;
     if (f->has_inside) {
         enum rules_map local = by_port ? RULES_LOCAL_NODE_TARGETS : RULES_LOCAL_TARGETS;
-        note_targets(a, outside, local, key);
-        hairpin_elements(outside, false, l);
         cleanup_free char *to_local =
-            outside->count > 0 ? endpoints_chain(r, outside, local, l) : NULL;
+            outside->count > 0 ? group_elements(c, f->group, local, key, false) : NULL;
         whole = by_source_chain(r, to_endpoints, to_local, l);
     } else if (f->masquerade) {
         whole = masquerade_chain(r, to_endpoints, l);
@@ -350,12 +336,22 @@ static void frontend_elements(struct rules *r, struct applied *a, const struct p
 
 static void render(struct rules *r, struct applied *a, struct element_list *l)
 {
+    const struct proxy_service *s = a->service;
+    if (!s || a->left_out)
+        return;
+    struct rendering c = {r, a, l, mem_alloc((s->group_count + 1) * sizeof *c.groups), NULL};
+    for (size_t i = 0; i < s->group_count; i++)
+        c.groups[i].port = service_numbered_port(s, &s->groups[i]);
     char ip[ADDRESS_TEXT_MAX];
-    a->conflict = false;
-    element_list_add(l, "%c%s", 'a' + RULES_CLUSTER_IPS, address_text(&a->service->cluster_ip, ip));
-    for (size_t i = 0; i < a->service->frontend_count; i++)
-        frontend_elements(r, a, &a->service->frontends[i], l);
+    element_list_add(l, "%c%s", 'a' + RULES_CLUSTER_IPS, address_text(&s->cluster_ip, ip));
+    for (size_t i = 0; i < s->frontend_count; i++)
+        if (claims_serve(&r->claims, s, &s->frontends[i]))
+            frontend_elements(&c, &s->frontends[i]);
     element_list_sort(l);
+    for (size_t i = 0; i < s->group_count; i++)
+        free(c.groups[i].chain);
+    free(c.groups);
+    free(c.firewall);
 }
 
 /* --- endpoints keep their numbers --- */
@@ -399,20 +395,31 @@ static int compare_as_text(const void *a, const void *b)
     return strcmp(rules_endpoint_text(a, x), rules_endpoint_text(b, y));
 }
 
-static const struct proxy_group *find_group(const struct proxy_service *s, const char *name)
-{
-    for (size_t i = 0; s && i < s->group_count; i++)
-        if (strcmp(s->groups[i].name, name) == 0)
-            return &s->groups[i];
-    return NULL;
-}
-
 static bool have_same_endpoints(const struct proxy_group *a, const struct proxy_group *b)
 {
     for (size_t i = 0; a->count == b->count && i < a->count; i++)
         if (!proxy_endpoint_equal(&a->endpoints[i], &b->endpoints[i]))
             return false;
     return a->count == b->count;
+}
+
+/* Returns whether the endpoints of a UDP port have changed. */
+static bool order_endpoints(const struct proxy_service *old, struct proxy_service *s)
+{
+    cleanup_strmap struct strmap old_groups = {0};
+    for (size_t i = 0; old && i < old->group_count; i++)
+        strmap_put(&old_groups, old->groups[i].name, &old->groups[i]);
+    bool udp_changed = false;
+    for (size_t i = 0; i < s->group_count; i++) {
+        struct proxy_group *g = &s->groups[i];
+        const struct proxy_group *before = strmap_get(&old_groups, g->name);
+        if (g->affinity_seconds > 0)
+            array_sort(g->endpoints, g->count, sizeof *g->endpoints, compare_as_text);
+        else if (before)
+            keep_places(before, g);
+        udp_changed |= before && g->protocol == IPPROTO_UDP && !have_same_endpoints(before, g);
+    }
+    return udp_changed;
 }
 
 /* --- changes --- */
@@ -459,10 +466,7 @@ static bool count_element(struct rules *r, const char *text, int by)
 static void remove_element(struct rules *r, const char *text)
 {
     int map = text[0] - 'a';
-    if (map == CLAIM) {
-        strmap_remove(&r->claims, text);
-        r->claims_released = true;
-    } else if (map == OWN_CHAIN || map == OWN_CLIENTS) {
+    if (map == OWN_CHAIN || map == OWN_CLIENTS) {
         cleanup_free char *name = mem_strndup(text + 1, strcspn(text + 1, "\n"));
         strmap_remove(&r->own, name);
         if (map == OWN_CLIENTS) /* the endpoint may return before the set is deleted */
@@ -485,12 +489,10 @@ static void make_own(struct rules *r, const char *text)
         rules_print_chain(&r->declared, &r->filled, &r->options, name, text + 1 + strlen(name) + 1);
 }
 
-static void add_element(struct rules *r, struct applied *owner, const char *text)
+static void add_element(struct rules *r, const char *text)
 {
     int map = text[0] - 'a';
-    if (map == CLAIM)
-        strmap_put(&r->claims, text, owner);
-    else if (map == OWN_CHAIN || map == OWN_CLIENTS)
+    if (map == OWN_CHAIN || map == OWN_CLIENTS)
         make_own(r, text);
     else if (map == SHARED_CHAIN)
         strmap_count(&r->chain_users, text + 1, 1);
@@ -526,8 +528,7 @@ static void sync_service_elements(struct rules *r, struct applied *a)
     struct element_list now = {0}, *before = &a->elements;
     cleanup_strmap struct strmap targets_before = a->targets;
     a->targets = (struct strmap){0};
-    if (a->service)
-        render(r, a, &now);
+    render(r, a, &now);
     queue_targets(r, "delete", &targets_before, &a->targets);
     queue_targets(r, "add", &a->targets, &targets_before);
     size_t i = 0, j = 0;
@@ -542,7 +543,7 @@ static void sync_service_elements(struct rules *r, struct applied *a)
         while (i < before->count && strcmp(before->items[i], now.items[j]) < 0)
             i++;
         if (i == before->count || strcmp(before->items[i], now.items[j]) != 0)
-            add_element(r, a, now.items[j]);
+            add_element(r, now.items[j]);
     }
     element_list_clear(&a->elements);
     a->elements = now;
@@ -556,57 +557,116 @@ static size_t changes_pending(const struct rules *r)
     return bytes;
 }
 
-/* After a Service gave addresses up, others may have been waiting for them. */
-static void reconcile_conflicts(struct rules *r)
+static void note_udp(struct rules *r, const struct proxy_service *s)
 {
-    r->claims_released = false;
-    STRMAP_EACH (e, &r->services) {
-        struct applied *a = e->value;
-        if (!a->conflict)
-            continue;
-        size_t changes_before = changes_pending(r);
-        sync_service_elements(r, a);
-        if (changes_pending(r) != changes_before)
-            rules_udp_add(&r->udp, a->service, a->service);
+    for (size_t i = 0; s && i < s->frontend_count; i++) {
+        const struct proxy_frontend *f = &s->frontends[i];
+        char key[FRONTEND_KEY_MAX];
+        if (s->groups[f->group].protocol == IPPROTO_UDP && !f->used_by &&
+            !strmap_has(&r->udp, frontend_key(key, IPPROTO_UDP, &f->ip, f->port)))
+            strmap_put(&r->udp, key,
+                       mem_dup(&(struct rules_udp){.ip = f->ip, .port = f->port}, sizeof(struct rules_udp)));
     }
+}
+
+static void note_problem(struct rules *r, const char *name, const struct applied *a)
+{
+    cleanup_free char *message =
+        a->left_out ? mem_strdup(a->left_out) : claims_explain_losses(&r->claims, a->service);
+    free(strmap_remove(&r->problems, name));
+    if (!message)
+        return;
+    struct rules_problem *problem = mem_alloc(sizeof *problem + strlen(message) + 1);
+    problem->is_left_out = a->left_out != NULL;
+    strcpy(problem->message, message);
+    strmap_put(&r->problems, name, problem);
+}
+
+static void render_service(struct rules *r, const char *name)
+{
+    struct applied *a = strmap_get(&r->services, name);
+    struct proxy_service *old = a->rendered;
+    bool is_new = a->service != old;
+    /* An endpoint that stops serving need not be in any rule. */
+    bool udp_changed = is_new && a->service && order_endpoints(old, a->service);
+    size_t changes_before = changes_pending(r);
+    sync_service_elements(r, a);
+    bool changed = changes_pending(r) != changes_before;
+    if (changed)
+        strmap_add(&r->unconfirmed, name);
+    if (changed || udp_changed) {
+        note_udp(r, old);
+        note_udp(r, a->service);
+    }
+    if (is_new)
+        proxy_service_free(old);
+    a->rendered = a->service;
+    note_problem(r, name, a);
+    if (!a->service)
+        applied_free(strmap_remove(&r->services, name));
+}
+
+static void render_dirty(struct rules *r)
+{
+    STRMAP_EACH (name, &r->dirty)
+        render_service(r, name->key);
+    strmap_clear(&r->dirty, NULL);
 }
 
 void rules_set(struct rules *r, const char *name, struct proxy_service *desired)
 {
-    struct applied *a = strmap_get(&r->services, name);
-    if (!a && !desired)
+    if (!desired && !strmap_has(&r->services, name))
         return;
-    if (!a) {
-        a = mem_alloc(sizeof *a);
-        strmap_put(&r->services, name, a);
+    struct strmap_entry *entry = strmap_at(&r->services, name);
+    if (!entry->value)
+        entry->value = mem_alloc(sizeof(struct applied));
+    struct applied *a = entry->value;
+    free(a->left_out);
+    a->left_out = service_size_admit(&r->namespace_sizes, name, desired, &a->size);
+    if (a->left_out) {
+        proxy_service_free(desired);
+        desired = NULL;
     }
-    struct proxy_service *old = a->service;
-    bool udp_changed = false; /* an endpoint that stops serving need not be in any rule */
-    for (size_t i = 0; desired && i < desired->group_count; i++) {
-        struct proxy_group *g = &desired->groups[i];
-        const struct proxy_group *before = find_group(old, g->name);
-        if (g->affinity_seconds > 0)
-            array_sort(g->endpoints, g->count, sizeof *g->endpoints, compare_as_text);
-        else if (before)
-            keep_places(before, g);
-        udp_changed |= before && g->protocol == IPPROTO_UDP && !have_same_endpoints(before, g);
-    }
-    size_t changes_before = changes_pending(r);
+    claims_replace(&r->claims, entry->key, a->service, desired, &r->dirty);
+    if (a->service != a->rendered)
+        proxy_service_free(a->service);
     a->service = desired;
-    sync_service_elements(r, a);
-    if (udp_changed || changes_pending(r) != changes_before) {
-        rules_udp_add(&r->udp, old, desired);
-        rules_udp_add(&r->udp, desired, desired);
+    strmap_add(&r->dirty, name);
+}
+
+void rules_leave_out(struct rules *r, const char *name, const char *why)
+{
+    struct applied *a = strmap_get(&r->services, name);
+    free(a->left_out);
+    a->left_out = mem_strdup(why);
+    strmap_add(&r->dirty, name);
+}
+
+void rules_list_services(const struct rules *r, struct element_list *unchanged,
+                         struct element_list *changed)
+{
+    STRMAP_EACH (e, &r->services) {
+        const struct applied *a = e->value;
+        if (!a->left_out)
+            element_list_append(strmap_has(&r->unconfirmed, e->key) ? changed : unchanged, e->key);
     }
-    proxy_service_free(old);
-    if (a->conflict)
-        log_warn("Some addresses of the Service belong to another one already", "service", name);
-    if (!desired) {
-        strmap_remove(&r->services, name);
-        applied_free(a);
-    }
-    if (r->claims_released)
-        reconcile_conflicts(r);
+}
+
+void rules_confirm(struct rules *r)
+{
+    strmap_clear(&r->unconfirmed, NULL);
+}
+
+const struct claims *rules_claims(const struct rules *r)
+{
+    return &r->claims;
+}
+
+struct strmap rules_take_problems(struct rules *r)
+{
+    struct strmap taken = r->problems;
+    r->problems = (struct strmap){0};
+    return taken;
 }
 
 /* --- transactions --- */
@@ -621,6 +681,7 @@ static void print_chains(struct rules *r, struct buf *out)
 
 void rules_take_changes(struct rules *r, struct buf *out)
 {
+    render_dirty(r);
     print_chains(r, out);
     for (int i = 0; i < RULES_MAP_COUNT; i++)
         print_changes(&r->removed[i], out);
@@ -630,6 +691,7 @@ void rules_take_changes(struct rules *r, struct buf *out)
 
 void rules_take_all(struct rules *r, struct buf *out)
 {
+    render_dirty(r);
     drop_changes(r);
     strmap_clear(&r->chains, NULL);
     rules_print_maps(out, &r->options);
@@ -677,7 +739,7 @@ static bool leads_to_endpoints(const char *chain)
 
 static bool is_of_clients(const char *set)
 {
-    return strncmp(set, "clients-", 8) == 0;
+    return strncmp(set, "clients-", 8) == 0 || strcmp(set, "sources") == 0; /* an earlier release's */
 }
 
 void rules_print_garbage(struct rules *r, const struct element_list *chains,
@@ -695,15 +757,20 @@ void rules_print_garbage(struct rules *r, const struct element_list *chains,
 
 struct rules_udp_list rules_take_udp(struct rules *r)
 {
-    struct rules_udp_list taken = r->udp;
-    r->udp = (struct rules_udp_list){0};
-    return taken;
+    render_dirty(r);
+    struct rules_udp_list list = {0};
+    STRMAP_EACH (e, &r->udp) {
+        const struct rules_udp *u = e->value;
+        const struct claim *c = claims_find(&r->claims, IPPROTO_UDP, &u->ip, u->port);
+        rules_udp_add(&list, *u, c ? &c->service->groups[c->frontend->serving_group] : NULL);
+    }
+    strmap_clear(&r->udp, free);
+    rules_udp_sort(&list);
+    return list;
 }
 
 void rules_recheck_udp(struct rules *r)
 {
-    STRMAP_EACH (e, &r->services) {
-        const struct applied *a = e->value;
-        rules_udp_add(&r->udp, a->service, a->service);
-    }
+    STRMAP_EACH (e, &r->services)
+        note_udp(r, ((const struct applied *)e->value)->service);
 }

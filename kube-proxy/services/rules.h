@@ -14,32 +14,45 @@
  * node, by-source/... leads pods and processes of the node to all endpoints, others to the node's
  * own (local-targets).
  *
- * With session affinity, or with endpoints that have several ports, the Service's port has a chain
- * of its own, service-HASH. For affinity each endpoint has a dynamic set of the clients that it was
- * given; who is in none is given to one and remembered.
+ * The kernel checks the whole of `targets` for each new chain that uses it. So a Service with many
+ * ports goes to pick-N-0, which takes the endpoints' port from the map target-ports.
+ *
+ * With session affinity, with endpoints that have several ports, or with many addresses and many
+ * endpoints, the Service's port has a chain of its own, service-HASH. For affinity each endpoint
+ * has a dynamic set of the clients that it was given; who is in none is given to one and
+ * remembered.
  *
  * A Service's address without endpoints is in `no-endpoints`, where the filter chains reject its
  * connections; so they do at other ports of `cluster-ips`. The rest of the Services' range is
- * dropped. Addresses that only some clients may use are in `firewall`, and with the clients'
- * ranges in `sources`. The tables of both families, ip and ip6, have the same skeleton. */
+ * dropped. Addresses that only some clients may use are in `firewall`, which leads to a
+ * chain of the Service with the clients' ranges. The tables of both families, ip and ip6, have the
+ * same skeleton. */
 #pragma once
 #include <stdbool.h>
 #include "common/base/buf.h"
+#include "common/base/strmap.h"
 #include "kube-proxy/kernel/element_list.h"
 #include "kube-proxy/rules_options.h"
 #include "kube-proxy/kernel/rules_udp.h"
-#include "common/network/service.h"
+#include "kube-proxy/services/claims.h"
 
 struct rules;
 struct rules *rules_new(const struct rules_options *o);
 void rules_free(struct rules *r);
 /* Other options; they are in the next whole table. False: they are the same as before. */
 bool rules_configure(struct rules *r, const struct rules_options *o);
-/* Makes the state of one Service the desired one (taken; NULL: no such Service any more). */
+/* Makes the state of one Service the desired one (taken; NULL: no such Service any more). One that
+ * is too large is left out (service_size.h). */
 void rules_set(struct rules *r, const char *name, struct proxy_service *desired);
-/* The Service that has this frontend (no address: a node port), or NULL. Valid until rules_set. */
-const struct proxy_service *rules_find_service(const struct rules *r, uint8_t protocol,
-                                               const struct address *ip, uint16_t port);
+/* Leaves the Service out of the table until rules_set(), or until a call with why == NULL. */
+void rules_leave_out(struct rules *r, const char *name, const char *why);
+/* Lists the Services that are not left out, by whether their rules have changed since the last
+ * rules_confirm(). Call that when the kernel has accepted a transaction. */
+void rules_list_services(const struct rules *r, struct element_list *unchanged,
+                         struct element_list *changed);
+void rules_confirm(struct rules *r);
+/* Which Service has which address. Valid until rules_set(). */
+const struct claims *rules_claims(const struct rules *r);
 /* Appends the transaction that brings the kernel from the state of the last call to now; nothing
  * when all is equal. */
 void rules_take_changes(struct rules *r, struct buf *out);
@@ -55,7 +68,15 @@ bool rules_has_garbage(const struct rules *r);
 void rules_print_garbage(struct rules *r, const struct element_list *chains,
                          const struct element_list *sets, struct buf *out);
 
-/* What changed since the last call; the caller clears it. */
+struct rules_problem {
+    bool is_left_out; /* false: only some of its addresses are */
+    char message[];
+};
+/* The problems of the Services that went into a transaction since the last call: name -> struct
+ * rules_problem. The caller clears it with free(). */
+struct strmap rules_take_problems(struct rules *r);
+
+/* What changed since the last call. The caller clears it, before the next rules_set(). */
 struct rules_udp_list rules_take_udp(struct rules *r);
 /* Counts all UDP Services as changed: flows that began while the table was missing lead nowhere. */
 void rules_recheck_udp(struct rules *r);

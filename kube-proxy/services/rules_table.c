@@ -10,7 +10,6 @@
 #include "common/base/mem.h"
 #include "common/linux/host_port_tables.h"
 #include "common/network/rejected_set.h"
-#include "kube-proxy/kernel/nft.h"
 
 const char *const rules_map_names[RULES_MAP_COUNT] = {
     [RULES_SERVICE_IPS] = "service-ips",
@@ -19,11 +18,14 @@ const char *const rules_map_names[RULES_MAP_COUNT] = {
     [RULES_NODE_TARGETS] = "node-targets",
     [RULES_LOCAL_TARGETS] = "local-targets",
     [RULES_LOCAL_NODE_TARGETS] = "local-node-targets",
+    [RULES_TARGET_PORTS] = "target-ports",
+    [RULES_NODE_TARGET_PORTS] = "node-target-ports",
+    [RULES_LOCAL_TARGET_PORTS] = "local-target-ports",
+    [RULES_LOCAL_NODE_TARGET_PORTS] = "local-node-target-ports",
     [RULES_NO_ENDPOINTS] = "no-endpoints",
     [RULES_NO_ENDPOINT_NODE_PORTS] = "no-endpoint-node-ports",
     [RULES_FIREWALL] = "firewall",
     [RULES_HAIRPIN] = "hairpin",
-    [RULES_SOURCES] = "sources",
     [RULES_CLUSTER_IPS] = "cluster-ips",
 };
 
@@ -35,11 +37,14 @@ static const char *const map_types[RULES_MAP_COUNT] = {
     [RULES_NODE_TARGETS] = "map @N { typeof @k . numgen random mod 2 : @F daddr; }",
     [RULES_LOCAL_TARGETS] = "map @N { typeof @K . numgen random mod 2 : @F daddr; }",
     [RULES_LOCAL_NODE_TARGETS] = "map @N { typeof @k . numgen random mod 2 : @F daddr; }",
+    [RULES_TARGET_PORTS] = "map @N { typeof @K : th dport; }",
+    [RULES_NODE_TARGET_PORTS] = "map @N { typeof @k : th dport; }",
+    [RULES_LOCAL_TARGET_PORTS] = "map @N { typeof @K : th dport; }",
+    [RULES_LOCAL_NODE_TARGET_PORTS] = "map @N { typeof @k : th dport; }",
     [RULES_NO_ENDPOINTS] = "map @N { typeof @K : verdict; }",
     [RULES_NO_ENDPOINT_NODE_PORTS] = "map @N { typeof @k : verdict; }",
     [RULES_FIREWALL] = "map @N { typeof @K : verdict; }",
     [RULES_HAIRPIN] = "set @N { typeof @F saddr . @F daddr; }",
-    [RULES_SOURCES] = "set @N { typeof @K . @F saddr; flags interval; }",
     [RULES_CLUSTER_IPS] = "set @N { typeof @F daddr; }",
 };
 
@@ -155,10 +160,6 @@ static void print_filter_chains(struct buf *out, const struct rules_options *o)
                    "  " NOTE_REJECTED
                    "  meta l4proto tcp reject with tcp reset\n"
                    "  reject\n"
-                   " }\n"
-                   " chain check-source {\n"
-                   "  @F daddr . " NFT_PROTOCOL_IN_RANGES " . th dport . @F saddr @sources return\n"
-                   "  drop\n"
                    " }\n");
 }
 
@@ -252,11 +253,14 @@ void rules_print_pick(struct buf *out, const struct rules_options *o, enum rules
 {
     bool by_port = targets == RULES_NODE_TARGETS || targets == RULES_LOCAL_NODE_TARGETS;
     cleanup_free char *key = value_of(by_port ? 'k' : 'K', o, "");
+    cleanup_free char *to_port =
+        port ? mem_printf("%u", port)
+             : mem_printf("%s map @%s", key, rules_map_names[rules_ports_of(targets)]);
     const size_t tries[] = {n, 1};
     for (size_t i = 0; i < ARRAY_LEN(tries); i++)
         buf_printf(
-            out, "meta l4proto { tcp, udp, sctp } dnat to %s . %s mod %zu map @%s:%u\n",
-            key, random_number(o), tries[i], rules_map_names[targets], port);
+            out, "meta l4proto { tcp, udp, sctp } dnat to %s . %s mod %zu map @%s : %s\n",
+            key, random_number(o), tries[i], rules_map_names[targets], to_port);
 }
 
 void rules_print_spread(struct buf *out, const struct rules_options *o, const struct proxy_group *g)
@@ -268,6 +272,14 @@ void rules_print_spread(struct buf *out, const struct rules_options *o, const st
         buf_printf(out, "%s%zu : %s . %d", i ? ", " : "", i, address_text(&g->endpoints[i].ip, ip),
                    g->endpoints[i].port);
     buf_adds(out, " }\n");
+}
+
+void rules_print_firewall(struct buf *out, const struct rules_options *o,
+                          const struct ranges *sources)
+{
+    buf_printf(out, "%s saddr != { ", rules_family(o));
+    ranges_print_addresses(sources, o->family, out);
+    buf_adds(out, " } drop\n");
 }
 
 void rules_print_masquerade(struct buf *out, const struct rules_options *o, const char *chain)

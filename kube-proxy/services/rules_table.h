@@ -13,15 +13,22 @@ enum rules_map {
     RULES_NODE_TARGETS,
     RULES_LOCAL_TARGETS,
     RULES_LOCAL_NODE_TARGETS,
+    RULES_TARGET_PORTS, /* one for each map of targets, in the same order */
+    RULES_NODE_TARGET_PORTS,
+    RULES_LOCAL_TARGET_PORTS,
+    RULES_LOCAL_NODE_TARGET_PORTS,
     RULES_NO_ENDPOINTS,
     RULES_NO_ENDPOINT_NODE_PORTS,
     RULES_FIREWALL,
     RULES_HAIRPIN, /* these are sets */
-    RULES_SOURCES,
     RULES_CLUSTER_IPS,
     RULES_MAP_COUNT
 };
 extern const char *const rules_map_names[RULES_MAP_COUNT];
+static inline enum rules_map rules_ports_of(enum rules_map targets)
+{
+    return targets - RULES_TARGETS + RULES_TARGET_PORTS;
+}
 
 const char *rules_family(const struct rules_options *o); /* "ip", "ip6" */
 enum { RULES_ENDPOINT_TEXT_MAX = ADDRESS_TEXT_MAX + 10 };
@@ -35,12 +42,15 @@ void rules_print_hooks(struct buf *out, const struct rules_options *o);
 
 /* --- what chains are made of: rules, each ended by a newline --- */
 /* Spreads connections over the first n endpoints that `targets` has for their address or node port;
- * port: the endpoints'. */
+ * port: the endpoints', or 0 to look it up in rules_ports_of(targets). */
 void rules_print_pick(struct buf *out, const struct rules_options *o, enum rules_map targets,
                       size_t n, uint16_t port);
 /* Spreads them over the group's endpoints without any map. */
 void rules_print_spread(struct buf *out, const struct rules_options *o,
                         const struct proxy_group *g);
+/* Drops what does not come from the ranges. */
+void rules_print_firewall(struct buf *out, const struct rules_options *o,
+                          const struct ranges *sources);
 /* Has the answers come back through this node, then goes to the chain. */
 void rules_print_masquerade(struct buf *out, const struct rules_options *o, const char *chain);
 /* Pods and processes of this node go to `inside`, others to `outside` (NULL: nowhere). */

@@ -19,17 +19,15 @@ static bool has_endpoint(const struct proxy_group *group, const struct proxy_end
 static bool leads_to_removed_endpoint(const struct rules *rules,
                                       const struct conntrack_attempt *attempt)
 {
-    const struct address node_port = {0};
-    const struct address *ip = &attempt->to;
-    const struct proxy_service *service =
-        rules_find_service(rules, attempt->protocol, ip, attempt->port);
-    if (!service && attempt->to_this_host) {
-        ip = &node_port;
-        service = rules_find_service(rules, attempt->protocol, ip, attempt->port);
-    }
-    const struct proxy_frontend *frontend =
-        proxy_service_find_frontend(service, attempt->protocol, ip, attempt->port);
-    if (!frontend || has_endpoint(&service->groups[frontend->group], &attempt->endpoint))
+    const struct claims *claims = rules_claims(rules);
+    const struct claim *claim = claims_find(claims, attempt->protocol, &attempt->to, attempt->port);
+    if (!claim && attempt->to_this_host)
+        claim = claims_find(claims, attempt->protocol, &(struct address){0}, attempt->port);
+    if (!claim || !claim->frontend)
+        return false;
+    const struct proxy_service *service = claim->service;
+    const struct proxy_frontend *frontend = claim->frontend;
+    if (has_endpoint(&service->groups[frontend->group], &attempt->endpoint))
         return false;
     return !frontend->has_inside ||
            !has_endpoint(&service->groups[frontend->inside_group], &attempt->endpoint);

@@ -26,8 +26,7 @@ START_TEST(load_balancers_let_some_in)
     close(fd);
     rules_set(rules, "default/web", NULL);
     commit();
-    shell("! nft list set ip kube-proxy sources | grep -q elements && ! nft list map ip kube-proxy "
-          "firewall | grep -q elements");
+    shell("! nft list map ip kube-proxy firewall | grep -q elements");
 }
 END_TEST
 

@@ -175,14 +175,14 @@ START_TEST(load_balancers)
     ck_assert_uint_eq(s->frontend_count, 3);
     ck_assert_ip(&s->frontends[1].ip, "192.0.2.9");
     ck_assert(s->frontends[1].firewalled && s->frontends[1].has_inside);
-    ck_assert_uint_eq(s->frontends[1].sources.count, 1);
+    ck_assert_uint_eq(s->sources.count, 1);
     ck_assert_uint_eq(s->frontends[1].inside_group, 0);
     ck_assert(!s->frontends[0].firewalled && !s->frontends[2].firewalled);
     struct rules *r = rules_new(&options);
     rules_set(r, "default/web", s);
     cleanup_free char *all = changes(r);
-    ck_assert_ptr_nonnull(strstr(all, "firewall { 192.0.2.9 . 6 . 80 : goto check-source }"));
-    ck_assert_ptr_nonnull(strstr(all, "sources { 192.0.2.9 . 6 . 80 . 192.0.2.0-192.0.2.255 }"));
+    ck_assert_ptr_nonnull(strstr(all, "firewall { 192.0.2.9 . 6 . 80 : goto service-sources-"));
+    ck_assert_ptr_nonnull(strstr(all, "ip saddr != { 192.0.2.0-192.0.2.255 } drop"));
     ck_assert_ptr_nonnull(
         strstr(all, "192.0.2.9 . 6 . 80 : goto by-source/pick-2-8080/local-pick-1-8080"));
     rules_free(r);
