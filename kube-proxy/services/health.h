@@ -7,7 +7,7 @@
 #include "kube-proxy/settings.h"
 
 struct health_checks;
-/* is_healthy tells whether the rules are up to date. It is called on the servers' threads. */
+/* is_healthy tells whether the rules are up to date. It is called on the server's thread. */
 struct health_checks *health_checks_new(bool (*is_healthy)(void *userdata), void *userdata);
 void health_checks_free(struct health_checks *h);
 /* Has the ports where node ports are: at all addresses, or at those that the settings name. Also
@@ -20,6 +20,8 @@ struct health_check_state {
     bool has_family[2];
     size_t local_endpoints[2];
 };
-/* service: "namespace/name". Fails if the port cannot be opened; the next call tries again. */
+enum { HEALTH_CHECKS_PER_NAMESPACE = 250 };
+/* service: "namespace/name". Fails if the port cannot be opened, or the namespace has too many; the
+ * next call tries again. */
 bool health_checks_set(struct health_checks *h, const char *service,
                        const struct health_check_state *state, struct error **err);

@@ -22,8 +22,10 @@ static void print_time(struct buf *out, const char *name, int64_t micros)
     buf_printf(out, "\"%s\":\"%s\"", name, text);
 }
 
-static unsigned report_health(void *userdata, const char *path, struct health_answer *answer)
+static unsigned report_health(void *userdata, const struct health_request *request,
+                              struct health_answer *answer)
 {
+    const char *path = request->path;
     struct healthz *s = userdata;
     bool healthz = strcmp(path, "/healthz") == 0;
     if (!healthz && strcmp(path, "/livez") != 0)
@@ -63,10 +65,13 @@ bool healthz_serve(const char *address, void (*check)(void *userdata, struct pro
                                     "Cumulative proxy healthz HTTP status", "code", NULL),
         .livez_total = metric_new(METRIC_COUNTER, "kubeproxy_proxy_livez_total",
                                   "Cumulative proxy livez HTTP status", "code", NULL)};
-    if (health_page_start(httpd_listen_dual_stack, address, report_health, s, err)) {
+    struct health_page *page = health_page_start(report_health, s, err);
+    if (page && health_page_listen(page, httpd_listen_dual_stack, address, err) >= 0) {
         log_info("Serving /healthz", "address", address);
         return true;
     }
+    if (page)
+        health_page_stop(page);
     free(s);
     error_wrap(err, "serving /healthz on %s", address);
     return false;
