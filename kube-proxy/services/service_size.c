@@ -3,7 +3,7 @@
 #include "common/base/mem.h"
 
 /* The kernel finds a set by going through all sets of the table, so they cost more than entries. */
-enum { ENTRIES_PER_SET = 20, MANY_ADDRESSES = 16, MANY_ENDPOINTS = 16 };
+enum { ENTRIES_PER_SET = 30, MANY_ADDRESSES = 16, MANY_ENDPOINTS = 16 };
 
 uint16_t service_numbered_port(const struct proxy_service *s, const struct proxy_group *g)
 {
