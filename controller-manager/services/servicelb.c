@@ -1,11 +1,14 @@
 /* Gives Services of type LoadBalancer addresses out of a pool, in place of a cloud:
- * status.loadBalancer.ingress. The Services themselves are the record of what is taken. Those with
- * a loadBalancerClass are another's. */
+ * status.loadBalancer.ingress. The Services themselves are the record of what is taken: each sync
+ * releases what its Service neither shows nor is about to get. Those with a loadBalancerClass are
+ * another's. */
 #include <arpa/inet.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
+#include "common/json/json_find.h"
+#include "common/base/legacy_address.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
@@ -21,10 +24,11 @@ enum { MAX_RANGES = 2 };
 struct service_lb {
     struct informer *services;
     struct recorder *recorder;
+    struct strmap waiting; /* keys of the Services that found no address; the one worker's */
     pthread_mutex_t lock; /* of what follows */
     struct cidr_set pools[MAX_RANGES];
     int pool_count;       /* 0: LoadBalancers stay pending, as without a cloud */
-    struct strmap owners; /* address -> key of the Service that has it */
+    struct strmap held;   /* a Service's key -> the struct strmap of the addresses reserved for it */
 };
 
 static char *as_cidr(const char *ip)
@@ -47,43 +51,33 @@ static bool of_family(const char *ip, const char *family)
 
 /* --- who has what; with the lock held --- */
 
+static void free_addresses(void *addresses)
+{
+    strmap_clear(addresses, NULL);
+    free(addresses);
+}
+
+static void hold(struct service_lb *s, const char *key, const char *ip)
+{
+    struct strmap_entry *held = strmap_at(&s->held, key);
+    if (!held->value)
+        held->value = mem_alloc(sizeof(struct strmap));
+    strmap_add(held->value, ip);
+}
+
 /* Takes an address of the pool for a Service; true also if it has it already. */
 static bool reserve_address(struct service_lb *s, struct cidr_set *pool, const char *ip,
                             const char *key)
 {
-    const char *owner = strmap_get(&s->owners, ip);
-    if (owner)
-        return strcmp(owner, key) == 0;
+    const struct strmap *held = strmap_get(&s->held, key);
+    if (held && strmap_has(held, ip))
+        return true;
     cleanup_free char *cidr = as_cidr(ip);
-    if (!cidr_set_is_free(pool, cidr))
+    if (strlen(ip) >= CIDR_TEXT_MAX || !cidr_set_is_free(pool, cidr))
         return false;
     cidr_set_occupy(pool, cidr);
-    strmap_put(&s->owners, ip, mem_strdup(key));
+    hold(s, key, ip);
     return true;
-}
-
-static void give_back(struct service_lb *s, const char *ip, const char *key)
-{
-    const char *owner = strmap_get(&s->owners, ip);
-    if (!owner || strcmp(owner, key) != 0)
-        return;
-    free(strmap_remove(&s->owners, ip));
-    cleanup_free char *cidr = as_cidr(ip);
-    for (int i = 0; i < s->pool_count; i++)
-        cidr_set_release(&s->pools[i], cidr);
-}
-
-static void give_all_back(struct service_lb *s, const cJSON *service, const char *key)
-{
-    const cJSON *item;
-    pthread_mutex_lock(&s->lock);
-    cJSON_ArrayForEach(item, json_path(service, "status.loadBalancer.ingress"))
-    {
-        const char *ip = json_str(item, "ip");
-        if (ip)
-            give_back(s, ip, key);
-    }
-    pthread_mutex_unlock(&s->lock);
 }
 
 /* The address that the Service has in this family, asks for, or gets. False when there is none. */
@@ -91,38 +85,64 @@ static bool address_for(struct service_lb *s, const cJSON *service, const char *
                         const char *family, char out[CIDR_TEXT_MAX], struct error **err)
 {
     struct cidr_set *pool = pool_of(s, family);
-    const char *asked = json_str(service, "spec.loadBalancerIP");
-    if (asked && (!*asked || !of_family(asked, family)))
-        asked = NULL;
+    const char *asked = CANONICAL_ADDRESS(json_str_or(service, "spec.loadBalancerIP", "")), *found = NULL;
+    if (*asked && of_family(asked, family)) {
+        if (!reserve_address(s, pool, asked, key)) {
+            error_setf(err, "address %.60s is not free in the pool", asked);
+            return false;
+        }
+        found = asked;
+    }
     const cJSON *item;
-    bool ok = false;
-    pthread_mutex_lock(&s->lock);
-    cJSON_ArrayForEach(item, json_path(service, "status.loadBalancer.ingress"))
-    {
+    cJSON_ArrayForEach (item, json_path(service, "status.loadBalancer.ingress")) {
         const char *ip = json_str(item, "ip");
-        if (!ok && ip && strlen(ip) < CIDR_TEXT_MAX && of_family(ip, family) &&
-            (!asked || strcmp(asked, ip) == 0) && reserve_address(s, pool, ip, key)) {
-            strcpy(out, ip);
-            ok = true;
-        }
+        if (!found && ip && of_family(ip, family) && reserve_address(s, pool, ip, key))
+            found = ip;
     }
-    if (!ok && asked) {
-        ok = strlen(asked) < CIDR_TEXT_MAX && reserve_address(s, pool, asked, key);
-        if (ok)
-            strcpy(out, asked);
-        else
-            error_setf(err, "address %s is not free in the pool", asked);
-    } else if (!ok) {
-        ok = cidr_set_allocate(pool, out);
-        if (ok) {
-            *strchr(out, '/') = '\0';
-            free(strmap_put(&s->owners, out, mem_strdup(key)));
-        } else {
-            error_setf(err, "no %s address is left in the pool", family);
-        }
+    /* The status lacks it after a failed write, and while the cache is behind. */
+    const struct strmap *held = strmap_get(&s->held, key);
+    for (const struct strmap_entry *ip = held ? held->first : NULL; ip && !found; ip = ip->next)
+        if (of_family(ip->key, family))
+            found = ip->key;
+    if (found) {
+        strcpy(out, found);
+    } else if (cidr_set_allocate(pool, out)) {
+        *strchr(out, '/') = '\0';
+        hold(s, key, out);
+    } else {
+        error_setf(err, "no %s address is left in the pool", family);
+        return false;
     }
+    return true;
+}
+
+/* --- giving addresses back --- */
+
+/* Releases all that is reserved for the Service, except the addresses of two ingress lists, which
+ * may be NULL. */
+static void release_others(struct controller *c, const char *key, const cJSON *shown, const cJSON *wanted)
+{
+    struct service_lb *s = c->state;
+    bool released = false;
+    pthread_mutex_lock(&s->lock);
+    struct strmap *held = strmap_remove(&s->held, key);
+    for (const struct strmap_entry *ip = held ? held->first : NULL; ip; ip = ip->next) {
+        if (json_find(shown, "ip", ip->key) || json_find(wanted, "ip", ip->key)) {
+            hold(s, key, ip->key);
+            continue;
+        }
+        cleanup_free char *cidr = as_cidr(ip->key);
+        for (int i = 0; i < s->pool_count; i++)
+            cidr_set_release(&s->pools[i], cidr);
+        released = true;
+    }
+    if (held)
+        free_addresses(held);
+    /* Not for what a Service that goes on waiting has only tried, or those would wake each other. */
+    if (released && !strmap_has(&s->waiting, key))
+        STRMAP_EACH (waiting, &s->waiting)
+            workqueue_add(c->queue, waiting->key);
     pthread_mutex_unlock(&s->lock);
-    return ok;
 }
 
 /* --- one Service --- */
@@ -152,7 +172,6 @@ static bool clean_up(struct controller *c, const struct kube_object *service, st
                    "Deleting load balancer");
     if (!write_ingress(c, service, cJSON_CreateArray(), err))
         return false;
-    give_all_back(s, service->json, service->key);
     recorder_event(s->recorder, service->json, "Normal", "DeletedLoadBalancer",
                    "Deleted load balancer");
     return true;
@@ -163,37 +182,33 @@ static bool ensure_load_balancer(struct controller *c, const struct kube_object 
 {
     struct service_lb *s = c->state;
     cleanup_json cJSON *ingress = cJSON_CreateArray();
+    const cJSON *have = json_path(service->json, "status.loadBalancer.ingress");
     const char *family;
     for (int i = 0; (family = service_ip_family(service->json, i)); i++) {
         char ip[CIDR_TEXT_MAX];
         if (!pool_of(s, family))
             continue;
-        if (!address_for(s, service->json, service->key, family, ip, err))
+        pthread_mutex_lock(&s->lock);
+        bool found = address_for(s, service->json, service->key, family, ip, err);
+        pthread_mutex_unlock(&s->lock);
+        if (!found) {
+            strmap_add(&s->waiting, service->key);
+            release_others(c, service->key, have, NULL);
             return false;
+        }
         cJSON *item = cJSON_CreateObject();
         json_map_set_str(item, "ip", ip);
         json_map_set_str(item, "ipMode", "VIP");
         cJSON_AddItemToArray(ingress, item);
     }
-    const cJSON *have = json_path(service->json, "status.loadBalancer.ingress");
+    /* A write that seems to fail may have taken effect, so the new addresses stay reserved. */
+    release_others(c, service->key, have, ingress);
     if (have ? json_equal(have, ingress) : !ingress->child)
         return true;
     recorder_event(s->recorder, service->json, "Normal", "EnsuringLoadBalancer",
                    "Ensuring load balancer");
     if (!write_ingress(c, service, json_dup(ingress), err))
         return false;
-    /* What it had before and has no more. */
-    const cJSON *item, *now;
-    cJSON_ArrayForEach(item, have)
-    {
-        const char *ip = json_str_or(item, "ip", "");
-        bool kept = false;
-        cJSON_ArrayForEach(now, ingress) kept = kept || strcmp(json_str_or(now, "ip", ""), ip) == 0;
-        pthread_mutex_lock(&s->lock);
-        if (!kept)
-            give_back(s, ip, service->key);
-        pthread_mutex_unlock(&s->lock);
-    }
     recorder_event(s->recorder, service->json, "Normal", "EnsuredLoadBalancer",
                    "Ensured load balancer");
     return true;
@@ -203,6 +218,9 @@ static bool sync_load_balancer(struct controller *c, const char *key, struct err
 {
     struct service_lb *s = c->state;
     cleanup_object struct kube_object *service = informer_get(s->services, key);
+    strmap_remove(&s->waiting, key);
+    if (!service || !lb_is_ours(service->json))
+        release_others(c, key, service ? json_path(service->json, "status.loadBalancer.ingress") : NULL, NULL);
     if (!s->pool_count || !service || meta_deleting(service->json))
         return true;
     if (!lb_is_ours(service->json))
@@ -233,20 +251,21 @@ static void occupy_shown(struct service_lb *s, const struct kube_object *service
     pthread_mutex_unlock(&s->lock);
 }
 
+static bool is_concerned(const struct kube_object *service)
+{
+    return service && (lb_is_ours(service->json) ||
+                       cJSON_GetArraySize(json_path(service->json, "status.loadBalancer.ingress")) > 0);
+}
+
 static void on_service(void *userdata, enum informer_event event, const struct kube_object *old,
                        const struct kube_object *new_object)
 {
     struct controller *c = userdata;
     struct service_lb *s = c->state;
-    if (event == INFORMER_DELETED) {
-        give_all_back(s, old->json, old->key);
-        return;
-    }
-    if (lb_is_ours(new_object->json))
+    if (event != INFORMER_DELETED && lb_is_ours(new_object->json))
         occupy_shown(s, new_object);
-    if (lb_is_ours(new_object->json) ||
-        cJSON_GetArraySize(json_path(new_object->json, "status.loadBalancer.ingress")) > 0)
-        workqueue_add(c->queue, new_object->key);
+    if (is_concerned(old) || is_concerned(new_object))
+        workqueue_add(c->queue, (new_object ? new_object : old)->key);
 }
 
 static bool add_pool(struct service_lb *s, const char *cidr, struct error **err)
@@ -295,7 +314,8 @@ static void free_load_balancers(struct controller *c)
     struct service_lb *s = c->state;
     for (int i = 0; i < MAX_RANGES; i++)
         cidr_set_free(&s->pools[i]);
-    strmap_clear(&s->owners, free);
+    strmap_clear(&s->held, free_addresses);
+    strmap_clear(&s->waiting, NULL);
     pthread_mutex_destroy(&s->lock);
     free(s);
 }

@@ -2,6 +2,7 @@
  * (--load-balancer-node-addresses); kube-proxy serves the ports that the status lists. The Services
  * compete for ports, so they are reconciled together, oldest first, under one queue key. */
 #include <string.h>
+#include <sys/param.h>
 #include "common/api/conditions.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -19,6 +20,8 @@
 
 /* Events expire, and a Service that is still pending must keep saying why. */
 enum { REPEAT_WARNINGS_MS = 10 * 60 * 1000 };
+/* A status repeats the ports for each address, and must fit into the store. */
+enum { STATUS_PORTS_MAX = 20000 };
 
 struct node_lb {
     struct informer *services, *nodes, *slices;
@@ -99,9 +102,9 @@ static void find_addresses(const cJSON *service, const struct kube_object_list *
     }
 }
 
-/* Returns the Service's new status.loadBalancer. */
+/* Returns the Service's new status.loadBalancer. Sets `problem` if it lacks addresses. */
 static cJSON *build_status(struct node_lb *s, const struct kube_object *service,
-                           const struct kube_object_list *nodes)
+                           const struct kube_object_list *nodes, struct error **problem)
 {
     cJSON *status = cJSON_CreateObject();
     cleanup_json cJSON *ports = lb_ports_held(&s->ports, service);
@@ -115,7 +118,11 @@ static cJSON *build_status(struct node_lb *s, const struct kube_object *service,
     }
     if (ips.count == 0)
         find_addresses(service->json, nodes, NULL, &ips);
-    STRMAP_EACH (ip, &ips) {
+    size_t room = MAX(1, STATUS_PORTS_MAX / (size_t)cJSON_GetArraySize(ports)), listed = 0;
+    if (ips.count > room)
+        error_setf(problem, "with this many ports, only %zu addresses of the nodes are published",
+                   room);
+    for (const struct strmap_entry *ip = ips.first; ip && listed++ < room; ip = ip->next) {
         cJSON *item = cJSON_CreateObject();
         json_set_str(item, "ip", ip->key);
         json_set_str(item, "ipMode", "VIP");
@@ -153,13 +160,17 @@ static bool sync_service(struct controller *c, struct kube_object *service,
     struct node_lb *s = c->state;
     cleanup_error struct error *problem = NULL;
     bool acquired = lb_ports_acquire(&s->ports, service, &problem);
-    cleanup_json cJSON *status = build_status(s, service, nodes);
+    cleanup_json cJSON *status = build_status(s, service, nodes, acquired ? &problem : NULL);
     const char *asked = json_str_or(service->json, "spec.loadBalancerIP", "");
     if (acquired && !status->child && *asked)
         error_setf(&problem, "spec.loadBalancerIP %s is not the address of a ready node", asked);
     else if (acquired && !status->child)
         error_setf(&problem, "no ready node without the label " EXCLUDE_LABEL
                              " has an address of the Service's IP families");
+    cleanup_error struct error *failure = NULL;
+    bool written = write_status(c, service, status, &failure);
+    if (!problem && failure && !kube_error_is(failure, "Conflict"))
+        error_setf(&problem, "%s", error_message(failure));
     if (problem) {
         cleanup_free char *warning =
             mem_printf("%s %s %s", service->key, meta_uid(service->json), error_message(problem));
@@ -169,7 +180,7 @@ static bool sync_service(struct controller *c, struct kube_object *service,
                            "Error syncing load balancer: failed to ensure load balancer: %s",
                            error_message(problem));
     }
-    return write_status(c, service, status, err);
+    return write_settled(written, &failure, NULL, err);
 }
 
 static int compare_by_age(const void *a, const void *b)
@@ -263,6 +274,29 @@ static void on_slice(void *userdata, enum informer_event event, const struct kub
         workqueue_add(c->queue, QUEUE_KEY);
 }
 
+static void note_host_port(void *found, const char *port)
+{
+    (void)port;
+    *(bool *)found = true;
+}
+
+static bool has_host_ports(const struct kube_object *pod)
+{
+    bool found = false;
+    if (pod)
+        lb_index_host_ports(pod->json, note_host_port, &found);
+    return found;
+}
+
+/* A Service may be waiting for a pod's host port. */
+static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
+                   const struct kube_object *now)
+{
+    struct controller *c = userdata;
+    if (has_host_ports(old) && (event == INFORMER_DELETED || !has_host_ports(now)))
+        workqueue_add(c->queue, QUEUE_KEY);
+}
+
 static void setup_node_lb(struct controller *c)
 {
     struct node_lb *s = mem_alloc(sizeof *s);
@@ -277,6 +311,9 @@ static void setup_node_lb(struct controller *c)
     s->nodes = manager_informer(c->manager, "v1", "nodes");
     s->slices = manager_informer(c->manager, "discovery.k8s.io/v1", "endpointslices");
     manager_index(c->manager, s->slices, SERVICE_INDEX, index_service);
+    s->ports.pods = manager_informer(c->manager, "v1", "pods");
+    manager_index(c->manager, s->ports.pods, HOST_PORT_INDEX, lb_index_host_ports);
+    informer_add_handler(s->ports.pods, on_pod, c);
     informer_add_handler(s->services, on_service, c);
     informer_add_handler(s->nodes, on_node, c);
     informer_add_handler(s->slices, on_slice, c);

@@ -1,31 +1,17 @@
 /* A port on the nodes' addresses belongs to the first Service that asks for it, until that Service
- * no longer lists it. The record that survives a restart is status.loadBalancer.ingress[].ports.
- * The ports of the cluster's own components are never given out. */
+ * no longer lists it or the API makes it another Service's node port. The record that survives a
+ * restart is status.loadBalancer.ingress[].ports. The ports of the cluster's own components are
+ * never given out. */
 #include "controller-manager/services/servicelb_ports.h"
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/network/component_ports.h"
+#include "common/network/proxy_slice.h"
 #include "controller-manager/framework/objects.h"
 
 enum { PORT_KEY_MAX = 32 };
-
-static const struct {
-    const char *port, *user;
-} component_ports[] = {
-    {"TCP/2379", "the cluster's store"},
-    {"TCP/2380", "the cluster's store"},
-    {"TCP/2381", "the cluster's store"},
-    {"TCP/6443", "the apiserver"},
-    {"TCP/10248", "the kubelet"},
-    {"TCP/10249", "kube-proxy"},
-    {"TCP/10250", "the kubelet"},
-    {"TCP/10256", "kube-proxy"},
-    {"TCP/10257", "the controller-manager"},
-    {"TCP/10259", "the scheduler"},
-    {"UDP/8472", "the pod network (VXLAN)"},
-    {"UDP/51820", "the pod network (WireGuard)"},
-};
 
 /* port: a ServicePort or a PortStatus. field: its member that has the number. Returns out. */
 static const char *port_key(const cJSON *port, const char *field, char out[PORT_KEY_MAX])
@@ -55,6 +41,7 @@ static bool is_same_service(const struct kube_object *a, const struct kube_objec
 void lb_ports_clear(struct lb_ports *p)
 {
     strmap_clear(&p->reserved, NULL);
+    strmap_clear(&p->namespaces, NULL);
     strmap_clear(&p->owners, release_service);
     strmap_clear(&p->node_ports, release_service);
 }
@@ -91,14 +78,32 @@ bool lb_is_ours(const cJSON *service)
            !json_str(service, "spec.loadBalancerClass");
 }
 
-/* Sets the error and returns true if the nodes themselves need the port. */
-static bool is_reserved(const struct lb_ports *p, const char *key, struct error **err)
+void lb_index_host_ports(const cJSON *pod, void (*add)(void *, const char *), void *ctx)
 {
-    for (size_t i = 0; i < ARRAY_LEN(component_ports); i++) {
-        if (strcmp(component_ports[i].port, key) == 0) {
-            error_setf(err, "port %s of the nodes is used by %s", key, component_ports[i].user);
-            return true;
-        }
+    static const char *const lists[] = {"spec.containers", "spec.initContainers"};
+    if (!json_str(pod, "spec.nodeName") || pod_terminal(pod))
+        return;
+    const cJSON *container, *port;
+    char key[PORT_KEY_MAX];
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        cJSON_ArrayForEach (container, json_path(pod, lists[i]))
+            cJSON_ArrayForEach (port, json_get(container, "ports"))
+                if (json_int(port, "hostPort", 0) &&
+                    !one_of(json_str_or(port, "hostIP", "any"), "127.0.0.1,::1"))
+                    add(ctx, port_key(port, "hostPort", key));
+}
+
+/* Sets the error and returns true if the nodes themselves need the ServicePort's port. */
+static bool is_reserved(const struct lb_ports *p, const cJSON *port, struct error **err)
+{
+    char key[PORT_KEY_MAX];
+    uint8_t protocol = 0;
+    port_key(port, "port", key);
+    proxy_protocol_parse(json_str(port, "protocol"), &protocol);
+    const char *user = component_at_port(protocol, (int)json_int(port, "port", 0));
+    if (user) {
+        error_setf(err, "port %s of the nodes is used by %s", key, user);
+        return true;
     }
     if (!strmap_has(&p->reserved, key))
         return false;
@@ -106,14 +111,29 @@ static bool is_reserved(const struct lb_ports *p, const char *key, struct error 
     return true;
 }
 
-static bool status_has_port(const cJSON *service, const char *key)
+static bool is_others_node_port(const struct lb_ports *p, const char *key,
+                                const struct kube_object *service, struct error **err)
 {
-    const cJSON *first = cJSON_GetArrayItem(json_path(service, "status.loadBalancer.ingress"), 0);
-    const cJSON *port;
-    char other[PORT_KEY_MAX];
-    cJSON_ArrayForEach (port, json_get(first, "ports"))
-        if (strcmp(port_key(port, "port", other), key) == 0)
+    const struct kube_object *owner = strmap_get(&p->node_ports, key);
+    if (!owner || is_same_service(owner, service))
+        return false;
+    error_setf(err, "port %s of the nodes is a node port of Service %s", key, owner->key);
+    return true;
+}
+
+/* A namespace may have both, as some manifests of ingress controllers do. */
+static bool is_others_host_port(const struct lb_ports *p, const char *key,
+                                const struct kube_object *service, struct error **err)
+{
+    cleanup_objects struct kube_object_list pods = {0};
+    informer_by_index(p->pods, HOST_PORT_INDEX, key, &pods);
+    for (size_t i = 0; i < pods.count; i++) {
+        if (strcmp(pods.items[i]->ns, service->ns) != 0) {
+            error_setf(err, "port %s of the nodes is a host port of a pod in another namespace",
+                       key);
             return true;
+        }
+    }
     return false;
 }
 
@@ -129,55 +149,68 @@ static void record_node_ports(struct lb_ports *p, struct kube_object *service)
         put_service(&p->node_ports, port_key(spec, "healthCheckNodePort", key), service);
 }
 
+static void keep_ports(struct lb_ports *p, struct kube_object *service, const struct strmap *before)
+{
+    const cJSON *first =
+                    cJSON_GetArrayItem(json_path(service->json, "status.loadBalancer.ingress"), 0),
+                *port;
+    cleanup_strmap struct strmap published = {0};
+    char key[PORT_KEY_MAX];
+    cJSON_ArrayForEach (port, json_get(first, "ports"))
+        strmap_add(&published, port_key(port, "port", key));
+    cJSON_ArrayForEach (port, json_path(service->json, "spec.ports")) {
+        if (is_others_node_port(p, port_key(port, "port", key), service, NULL))
+            continue;
+        /* What this process decided wins over a status, which may be out of date. */
+        if (is_same_service(strmap_get(before, key), service) ||
+            (!strmap_has(&p->owners, key) && strmap_has(&published, key) &&
+             !is_reserved(p, port, NULL)))
+            put_service(&p->owners, key, service);
+    }
+}
+
 void lb_ports_refresh(struct lb_ports *p, const struct kube_object_list *services)
 {
     struct strmap before = p->owners;
     p->owners = (struct strmap){0};
     strmap_clear(&p->node_ports, release_service);
-    for (size_t i = 0; i < services->count; i++) {
-        struct kube_object *service = services->items[i];
-        record_node_ports(p, service);
-        if (!lb_is_ours(service->json))
-            continue;
-        const cJSON *port;
-        cJSON_ArrayForEach (port, json_path(service->json, "spec.ports")) {
-            char key[PORT_KEY_MAX];
-            port_key(port, "port", key);
-            /* What this process decided wins over a status, which may be out of date. */
-            if (is_same_service(strmap_get(&before, key), service) ||
-                (!strmap_has(&p->owners, key) && status_has_port(service->json, key) &&
-                 !is_reserved(p, key, NULL)))
-                put_service(&p->owners, key, service);
-        }
-    }
+    strmap_clear(&p->namespaces, NULL);
+    for (size_t i = 0; i < services->count; i++)
+        record_node_ports(p, services->items[i]);
+    for (size_t i = 0; i < services->count; i++)
+        if (lb_is_ours(services->items[i]->json))
+            keep_ports(p, services->items[i], &before);
+    STRMAP_EACH (owner, &p->owners)
+        strmap_count(&p->namespaces, ((const struct kube_object *)owner->value)->ns, 1);
     strmap_clear(&before, release_service);
-}
-
-static bool is_available(const struct lb_ports *p, const char *key,
-                         const struct kube_object *service, struct error **err)
-{
-    const struct kube_object *owner = strmap_get(&p->owners, key);
-    if (is_same_service(owner, service))
-        return true;
-    if (owner) {
-        error_setf(err, "port %s of the nodes is used by Service %s", key, owner->key);
-        return false;
-    }
-    owner = strmap_get(&p->node_ports, key);
-    if (owner && !is_same_service(owner, service)) {
-        error_setf(err, "port %s of the nodes is a node port of Service %s", key, owner->key);
-        return false;
-    }
-    return !is_reserved(p, key, err);
 }
 
 bool lb_ports_acquire(struct lb_ports *p, struct kube_object *service, struct error **err)
 {
     const cJSON *ports = json_path(service->json, "spec.ports"), *port;
     char key[PORT_KEY_MAX];
-    cJSON_ArrayForEach (port, ports)
-        if (!is_available(p, port_key(port, "port", key), service, err))
+    int64_t lacking = 0;
+    cJSON_ArrayForEach (port, ports) {
+        const struct kube_object *owner = strmap_get(&p->owners, port_key(port, "port", key));
+        if (is_same_service(owner, service))
+            continue;
+        if (owner) {
+            error_setf(err, "port %s of the nodes is used by Service %s", key, owner->key);
             return false;
+        }
+        if (is_others_node_port(p, key, service, err) || is_reserved(p, port, err) ||
+            is_others_host_port(p, key, service, err))
+            return false;
+        lacking++;
+    }
+    if (!lacking)
+        return true;
+    if (strmap_number(&p->namespaces, service->ns, 0) + lacking > LB_PORTS_PER_NAMESPACE) {
+        error_setf(err, "a namespace may have at most %d ports of the nodes",
+                   LB_PORTS_PER_NAMESPACE);
+        return false;
+    }
+    strmap_count(&p->namespaces, service->ns, lacking);
     cJSON_ArrayForEach (port, ports)
         put_service(&p->owners, port_key(port, "port", key), service);
     return true;

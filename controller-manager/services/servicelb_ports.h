@@ -4,16 +4,23 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 #include "common/base/error.h"
-#include "common/client/kube_object.h"
+#include "common/client/informer.h"
 #include "common/base/strmap.h"
+
+enum { LB_PORTS_PER_NAMESPACE = 10000 };
+#define HOST_PORT_INDEX "host-port"
 
 /* Zero-initialized is empty. The keys of the maps are like "TCP/80". */
 struct lb_ports {
     struct strmap reserved;   /* ports that the administrator keeps for the nodes */
     struct strmap owners;     /* port -> the Service that holds it (a struct kube_object) */
     struct strmap node_ports; /* port -> the Service that has it as a node port (the same) */
+    struct strmap namespaces; /* how many ports each holds */
+    struct informer *pods;    /* with HOST_PORT_INDEX */
 };
 void lb_ports_clear(struct lb_ports *p);
+/* HOST_PORT_INDEX: the pods that are on a node and have not finished, by their host ports. */
+void lb_index_host_ports(const cJSON *pod, void (*add)(void *, const char *), void *ctx);
 
 /* Adds reserved ports from a list such as "22,53/UDP". A port without a protocol is TCP. */
 bool lb_ports_reserve(struct lb_ports *p, const char *list, struct error **err);
@@ -24,7 +31,8 @@ bool lb_ports_check_list(const char *list, struct error **err);
 bool lb_is_ours(const cJSON *service);
 
 /* Starts a round with all Services of the cluster: releases the ports that their holders no longer
- * want, and takes over what the Services' statuses record from an earlier process. */
+ * want or that have become others' node ports, and takes over what the Services' statuses record
+ * from an earlier process. */
 void lb_ports_refresh(struct lb_ports *p, const struct kube_object_list *services);
 
 /* Gives the Service all the ports that it lacks, or none of them; then the error says why. It keeps
