@@ -18,6 +18,7 @@
 #include "controller-manager/services/service_changes.h"
 #include "controller-manager/services/service_pods.h"
 #include "controller-manager/services/subsets.h"
+#include "controller-manager/services/target_ports.h"
 
 enum { MAX_ADDRESSES = 1000 };
 #define LEFTOVER_PREFIX     "leftover:" /* of keys of a user's Endpoints that existed at the start */
@@ -45,86 +46,59 @@ static cJSON *endpoint_address(const cJSON *pod, const cJSON *service, const cha
     return a;
 }
 
-static cJSON *endpoint_port(const cJSON *service_port, int64_t number)
-{
-    cJSON *p = cJSON_CreateObject();
-    const char *name = json_str_or(service_port, "name", ""),
-               *app_protocol = json_str(service_port, "appProtocol");
-    if (*name)
-        json_map_set_str(p, "name", name);
-    json_set_int(p, "port", number);
-    json_map_set_str(p, "protocol", json_str_or(service_port, "protocol", "TCP"));
-    if (app_protocol)
-        json_map_set_str(p, "appProtocol", app_protocol);
-    return p;
-}
+struct member {
+    const cJSON *pod, *ports;
+    const char *ip;
+    bool ready;
+};
 
-/* Addresses beyond the limit go with all their ports, those that are not ready first. Entries of one
- * address stand together. */
-static bool limit_addresses(struct subset_entry *entries, size_t *count)
+/* One subset for each list of ports. Addresses beyond the limit are left out, those that are not
+ * ready first. */
+static cJSON *group_by_ports(const cJSON *service, const struct member *members, size_t count, size_t ready)
 {
-    size_t addresses[2] = {0}; /* not ready, ready */
-    for (size_t i = 0; i < *count; i++)
-        addresses[entries[i].ready] += !i || entries[i].address != entries[i - 1].address;
-    if (addresses[0] + addresses[1] <= MAX_ADDRESSES)
-        return false;
-    size_t ready = addresses[1] < MAX_ADDRESSES ? addresses[1] : MAX_ADDRESSES;
-    size_t room[2] = {MAX_ADDRESSES - ready, ready}, kept = 0;
-    const cJSON *last = NULL;
-    bool keep = false;
-    for (size_t i = 0; i < *count; i++) {
-        if (entries[i].address != last) {
-            size_t *left = &room[entries[i].ready];
-            keep = *left > 0;
-            *left -= keep;
+    ready = ready < MAX_ADDRESSES ? ready : MAX_ADDRESSES;
+    size_t room[2] = {MAX_ADDRESSES - ready, ready};
+    cleanup_strmap struct strmap by_pointer = {0};
+    cJSON *subsets = cJSON_CreateArray();
+    for (const struct member *m = members; m < members + count; m++) {
+        if (!room[m->ready])
+            continue;
+        room[m->ready]--;
+        cleanup_free char *pointer = mem_printf("%p", (const void *)m->ports);
+        struct strmap_entry *subset = strmap_at(&by_pointer, pointer);
+        if (!subset->value) {
+            cJSON_AddItemToArray(subsets, subset->value = cJSON_CreateObject());
+            json_map_set(subset->value, "ports", json_dup(m->ports));
         }
-        last = entries[i].address;
-        if (keep)
-            entries[kept++] = entries[i];
+        cJSON_AddItemToArray(json_ensure_array(subset->value, m->ready ? "addresses" : "notReadyAddresses"),
+                             endpoint_address(m->pod, service, m->ip));
     }
-    *count = kept;
-    return true;
+    return subsets;
 }
 
+/* NULL as for subsets_pack(). */
 static cJSON *wanted_subsets(const cJSON *service, const struct kube_object_list *pods,
                              bool *over_capacity)
 {
     bool publish_not_ready = json_bool(service, "spec.publishNotReadyAddresses", false);
-    const cJSON *ports = json_path(service, "spec.ports");
-    size_t port_count = (size_t)(cJSON_IsArray(ports) ? cJSON_GetArraySize(ports) : 0);
-    struct subset_entry *entries =
-        mem_alloc((pods->count * (port_count + 1) + 1) * sizeof(*entries));
-    size_t count = 0;
-    cJSON *owned = cJSON_CreateArray(); /* addresses and ports until they have been copied */
-    size_t ready_count = 0; /* of addresses: one more than fits shows that the rest is cut off */
+    bool is_portless = service_headless(service) && !cJSON_GetArraySize(json_path(service, "spec.ports"));
+    cleanup_target_ports struct target_ports ports = target_ports_new(service, true);
+    cleanup_free struct member *members = mem_alloc((pods->count + 1) * sizeof(*members));
+    size_t count = 0, ready_count = 0; /* one more than fits shows that the rest is cut off */
     for (size_t i = 0; i < pods->count && ready_count <= MAX_ADDRESSES; i++) {
         const cJSON *pod = pods->items[i]->json;
         const char *ip = pod_ip(pod, service_ip_family(service, 0));
         if (!ip || !pod_is_endpoint(pod, publish_not_ready))
             continue;
-        cJSON *address = endpoint_address(pod, service, ip);
-        cJSON_AddItemToArray(owned, address);
-        bool ready = publish_not_ready || pod_ready(pod);
-        if (!port_count && service_headless(service))
-            entries[count++] = (struct subset_entry){.address = address, .ready = ready};
-        const cJSON *p;
-        cJSON_ArrayForEach(p, ports)
-        {
-            int64_t number;
-            if (!pod_target_port(pod, p, &number))
-                continue;
-            cJSON *port = endpoint_port(p, number);
-            cJSON_AddItemToArray(owned, port);
-            entries[count++] =
-                (struct subset_entry){.address = address, .port = port, .ready = ready};
-        }
-        ready_count += ready && count && entries[count - 1].address == address;
+        struct member m = {pod, target_ports_of_pod(&ports, pod), ip, publish_not_ready || pod_ready(pod)};
+        if (!m.ports->child && !is_portless)
+            continue;
+        members[count++] = m;
+        ready_count += m.ready;
     }
-    *over_capacity = limit_addresses(entries, &count);
-    cJSON *subsets = subsets_pack(entries, count);
-    cJSON_Delete(owned);
-    free(entries);
-    return subsets;
+    *over_capacity = count > MAX_ADDRESSES;
+    cleanup_json cJSON *subsets = group_by_ports(service, members, count, ready_count);
+    return subsets_pack(subsets);
 }
 
 static cJSON *wanted_labels(const cJSON *service)
@@ -228,6 +202,12 @@ static bool sync_endpoints(struct controller *c, const char *key, struct error *
 
     bool over_capacity = false;
     cleanup_json cJSON *subsets = wanted_subsets(service->json, &pods, &over_capacity);
+    if (!subsets) {
+        recorder_event(s->recorder, service->json, "Warning", "FailedToUpdateEndpoint",
+                       "Failed to update endpoint %s: its subsets would repeat addresses more than %d times",
+                       key, SUBSETS_REPEATS_MAX);
+        return true;
+    }
     cleanup_json cJSON *labels = wanted_labels(service->json);
     if (current) {
         const cJSON *have = json_get(current->json, "subsets");

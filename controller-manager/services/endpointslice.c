@@ -17,6 +17,7 @@
 #include "controller-manager/services/service_pods.h"
 #include "controller-manager/services/slice_writer.h"
 #include "controller-manager/services/slices.h"
+#include "controller-manager/services/target_ports.h"
 #include "controller-manager/services/topology.h"
 
 #define MANAGED_BY         "endpointslice-controller.k8s.io"
@@ -51,27 +52,6 @@ static void index_service(const cJSON *slice, void (*add)(void *, const char *),
 
 /* --- what is wanted --- */
 
-static cJSON *slice_ports(const cJSON *service, const cJSON *pod)
-{
-    cJSON *ports = cJSON_CreateArray();
-    const cJSON *p;
-    cJSON_ArrayForEach(p, json_path(service, "spec.ports"))
-    {
-        int64_t number;
-        if (!pod_target_port(pod, p, &number))
-            continue;
-        cJSON *port = cJSON_CreateObject();
-        const char *app_protocol = json_str(p, "appProtocol");
-        json_map_set_str(port, "name", json_str_or(p, "name", ""));
-        json_map_set_str(port, "protocol", json_str_or(p, "protocol", "TCP"));
-        json_set_int(port, "port", number);
-        if (app_protocol)
-            json_map_set_str(port, "appProtocol", app_protocol);
-        cJSON_AddItemToArray(ports, port);
-    }
-    return ports;
-}
-
 static cJSON *slice_endpoint(const cJSON *service, const cJSON *pod, const cJSON *node,
                              const char *ip)
 {
@@ -100,7 +80,7 @@ static cJSON *slice_endpoint(const cJSON *service, const cJSON *pod, const cJSON
  * is not known (yet). */
 static size_t wanted_endpoints(struct endpointslices *s, const cJSON *service,
                                const struct kube_object_list *pods, const char *family,
-                               struct slice_endpoint *out, bool *nodes_missing)
+                               struct target_ports *ports, struct slice_endpoint *out, bool *nodes_missing)
 {
     size_t count = 0;
     for (size_t i = 0; i < pods->count; i++) {
@@ -114,9 +94,9 @@ static size_t wanted_endpoints(struct endpointslices *s, const cJSON *service,
             *nodes_missing = true;
             continue;
         }
-        cJSON *ports = slice_ports(service, pod);
         out[count++] = (struct slice_endpoint){
-            .endpoint = slice_endpoint(service, pod, node ? node->json : NULL, ip), .ports = ports};
+            .endpoint = slice_endpoint(service, pod, node ? node->json : NULL, ip),
+            .ports = target_ports_of_pod(ports, pod)};
     }
     return count;
 }
@@ -198,7 +178,8 @@ static bool reconcile_family(struct endpointslices *s, struct slice_writer *w, c
                              struct error **err)
 {
     cleanup_free struct slice_endpoint *wanted = mem_alloc((pods->count + 1) * sizeof(*wanted));
-    size_t count = wanted_endpoints(s, service, pods, w->family, wanted, nodes_missing);
+    cleanup_target_ports struct target_ports ports = target_ports_new(service, false);
+    size_t count = wanted_endpoints(s, service, pods, w->family, &ports, wanted, nodes_missing);
     add_topology(s, w, service, wanted, count);
     return slices_write(w, slices, wanted, count, err);
 }

@@ -14,7 +14,8 @@
 
 #define MANAGED_BY         "endpointslicemirroring-controller.k8s.io"
 #define SKIP_MIRROR_LABEL  "endpointslice.kubernetes.io/skip-mirror"
-enum { STALE_CACHE_RECHECK_MS = 1000 };
+/* Each subset is a slice, and others' Endpoints wait while those are written. */
+enum { STALE_CACHE_RECHECK_MS = 1000, MAX_MIRRORED_SUBSETS = 1000 };
 
 struct mirroring {
     struct informer *services, *endpoints, *slices;
@@ -80,26 +81,8 @@ struct wanted {
 
 static const char *const address_lists[] = {"addresses", "notReadyAddresses"};
 
-/* The subsets in the form that the endpoints controller would give them. */
-static cJSON *repack(const cJSON *endpoints)
-{
-    cleanup_free struct subset_entry *entries = NULL;
-    size_t count = 0;
-    const cJSON *subset, *address;
-    cJSON_ArrayForEach (subset, json_get(endpoints, "subsets"))
-        for (size_t list = 0; list < ARRAY_LEN(address_lists); list++)
-            cJSON_ArrayForEach (address, json_get(subset, address_lists[list])) {
-                const cJSON *port = cJSON_GetArrayItem(json_get(subset, "ports"), 0);
-                do {
-                    ARRAY_GROW(entries, count);
-                    entries[count++] = (struct subset_entry){.address = address, .port = port, .ready = !list};
-                } while (port && (port = port->next));
-            }
-    return subsets_pack(entries, count);
-}
-
 /* wanted: for IPv4 and for IPv6. Returns how many addresses did not fit. */
-static size_t add_addresses(struct wanted wanted[2], const cJSON *subset)
+static size_t add_addresses(struct wanted wanted[2], const cJSON *subset, const cJSON *ports)
 {
     const cJSON *address;
     size_t seen = 0;
@@ -111,7 +94,7 @@ static size_t add_addresses(struct wanted wanted[2], const cJSON *subset)
             struct wanted *w = &wanted[strchr(ip, ':') != NULL];
             ARRAY_GROW(w->items, w->count);
             w->items[w->count++] = (struct slice_endpoint){.endpoint = slice_endpoint(address, ip, !list),
-                                                           .ports = slice_ports(subset)};
+                                                           .ports = ports};
         }
     return seen > MAX_MIRRORED_PER_SLICE ? seen - MAX_MIRRORED_PER_SLICE : 0;
 }
@@ -153,7 +136,15 @@ static bool mirror(struct mirroring *s, struct slice_writer w, const cJSON *endp
                    const struct kube_object_list *slices, struct error **err)
 {
     cleanup_json cJSON *labels = wanted_labels(endpoints), *annotations = wanted_annotations(endpoints),
-                       *owner = controller_ref_new("v1", "Endpoints", endpoints), *subsets = repack(endpoints);
+                       *owner = controller_ref_new("v1", "Endpoints", endpoints),
+                       *subsets = subsets_pack(json_get(endpoints, "subsets")), *port_lists = cJSON_CreateArray();
+    if (!subsets || cJSON_GetArraySize(subsets) > MAX_MIRRORED_SUBSETS) {
+        recorder_event(s->recorder, endpoints, "Warning", "TooManyAddressesToMirror",
+                       "The Endpoints are not mirrored: grouped by their ports, they have more than %d subsets "
+                       "or repeat addresses more than %d times",
+                       MAX_MIRRORED_SUBSETS, SUBSETS_REPEATS_MAX);
+        return delete_all(&w, slices, NULL, err);
+    }
     w.ns = meta_ns(endpoints);
     w.service = meta_name(endpoints);
     w.owner = owner;
@@ -163,8 +154,11 @@ static bool mirror(struct mirroring *s, struct slice_writer w, const cJSON *endp
     struct wanted wanted[2] = {{0}};
     size_t skipped = 0;
     const cJSON *subset;
-    cJSON_ArrayForEach (subset, subsets)
-        skipped += add_addresses(wanted, subset);
+    cJSON_ArrayForEach (subset, subsets) {
+        cJSON *ports = slice_ports(subset);
+        cJSON_AddItemToArray(port_lists, ports);
+        skipped += add_addresses(wanted, subset, ports);
+    }
     if (skipped)
         recorder_event(s->recorder, endpoints, "Warning", "TooManyAddressesToMirror",
                        "A max of %d addresses can be mirrored to EndpointSlices per Endpoints subset. "

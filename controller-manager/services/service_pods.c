@@ -40,42 +40,6 @@ bool service_selects(const cJSON *service, const cJSON *pod)
     return true;
 }
 
-static bool named_port(const cJSON *containers, const char *name, const char *protocol,
-                       bool sidecars_only, int64_t *port)
-{
-    const cJSON *container, *p;
-    cJSON_ArrayForEach(container, containers)
-    {
-        if (sidecars_only && strcmp(json_str_or(container, "restartPolicy", ""), "Always") != 0)
-            continue;
-        cJSON_ArrayForEach(p, json_get(container, "ports"))
-        {
-            if (strcmp(json_str_or(p, "name", ""), name) == 0 &&
-                strcmp(json_str_or(p, "protocol", "TCP"), protocol) == 0) {
-                *port = json_int(p, "containerPort", 0);
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-bool pod_target_port(const cJSON *pod, const cJSON *service_port, int64_t *port)
-{
-    const cJSON *target = json_get(service_port, "targetPort");
-    if (cJSON_IsString(target)) {
-        const char *protocol = json_str_or(service_port, "protocol", "TCP");
-        return named_port(json_path(pod, "spec.containers"), target->valuestring, protocol, false,
-                          port) ||
-               named_port(json_path(pod, "spec.initContainers"), target->valuestring, protocol,
-                          true, port);
-    }
-    *port = json_int(service_port, "targetPort", 0);
-    if (*port == 0)
-        *port = json_int(service_port, "port", 0);
-    return *port > 0;
-}
-
 const char *pod_ip(const cJSON *pod, const char *family)
 {
     bool v6 = strcmp(family, "IPv6") == 0;

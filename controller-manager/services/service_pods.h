@@ -13,8 +13,6 @@ bool service_headless(const cJSON *service);
 /* Pods of the Service's namespace that its selector matches. */
 void service_pods(const cJSON *service, struct informer *pods, struct kube_object_list *out);
 bool service_selects(const cJSON *service, const cJSON *pod);
-/* The port of a pod that a Service port leads to; false when the pod has none of that name. */
-bool pod_target_port(const cJSON *pod, const cJSON *service_port, int64_t *port);
 /* The pod's first address of a family ("IPv4", "IPv6"), or NULL. */
 const char *pod_ip(const cJSON *pod, const char *family);
 /* IPv4 when the Service does not say. index 0 or 1; NULL when there is no such. */

@@ -191,9 +191,7 @@ bool slices_write(struct slice_writer *w, const struct kube_object_list *slices,
     bool ok = true;
     for (size_t i = 0; ok && i < plan.count; i++)
         ok = apply_change(w, &plan.changes[i], err);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count; i++)
         cJSON_Delete(wanted[i].endpoint);
-        cJSON_Delete(wanted[i].ports);
-    }
     return ok;
 }

@@ -27,7 +27,7 @@ struct slice_writer {
     const char *family;   /* "IPv4", "IPv6" */
     uint64_t mark;        /* follows the writes: see service_changes.h */
 };
-/* slices: the existing ones, of any family. Takes the wanted endpoints and ports (frees them). */
+/* slices: the existing ones, of any family. Frees the wanted endpoints, but not their ports. */
 bool slices_write(struct slice_writer *w, const struct kube_object_list *slices,
                   struct slice_endpoint *wanted, size_t count, struct error **err);
 /* As in Kubernetes, a change of annotations, finalizers or owners waits for the next sync. */

@@ -201,10 +201,13 @@ struct slice_plan slices_plan(const cJSON *const *existing, size_t existing_coun
 {
     struct slice_plan plan = {0};
     struct strmap groups = {0};
-    struct port_group *last = NULL;
+    cleanup_strmap struct strmap by_pointer = {0}; /* a shared array of ports is read once */
     for (size_t i = 0; i < wanted_count; i++) {
-        bool same_ports = last && json_equal(last->ports, wanted[i].ports);
-        struct port_group *g = last = same_ports ? last : group_of(&groups, wanted[i].ports);
+        cleanup_free char *pointer = mem_printf("%p", (const void *)wanted[i].ports);
+        struct strmap_entry *known = strmap_at(&by_pointer, pointer);
+        if (!known->value)
+            known->value = group_of(&groups, wanted[i].ports);
+        struct port_group *g = known->value;
         cleanup_free char *identity = endpoint_identity(wanted[i].endpoint);
         if (strmap_get(&g->wanted, identity))
             continue;

@@ -10,8 +10,8 @@
 enum { MAX_ENDPOINTS_PER_SLICE = 100, MAX_MIRRORED_PER_SLICE = 1000 };
 
 struct slice_endpoint {
-    cJSON *endpoint; /* discovery.k8s.io/v1 Endpoint */
-    cJSON *ports;    /* array of EndpointPort */
+    cJSON *endpoint;    /* discovery.k8s.io/v1 Endpoint */
+    const cJSON *ports; /* array of EndpointPort; endpoints should share equal ones */
 };
 
 enum slice_action { SLICE_KEEP, SLICE_CREATE, SLICE_UPDATE, SLICE_DELETE };

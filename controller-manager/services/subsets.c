@@ -1,5 +1,6 @@
 /* Every port gets the set of its addresses, then ports with equal sets form one subset. An address
- * can therefore be in several subsets. */
+ * can therefore be in several subsets. Ports that are in the same subsets of the input share the
+ * work, which so does not grow with the product of ports and addresses. */
 #include "controller-manager/services/subsets.h"
 #include <stdlib.h>
 #include <string.h>
@@ -10,20 +11,33 @@
 #include "common/base/strmap.h"
 #include "controller-manager/framework/objects.h"
 
-/* One address at one port. Equal addresses, and equal ports, have the same entry of a map. */
-struct pair {
-    const struct strmap_entry *port, *address;
+/* Equal addresses have the same entry of a map. */
+struct member {
+    const struct strmap_entry *address;
     bool ready;
 };
 
-static const struct strmap_entry *intern(struct strmap *known, char *key_taken, const cJSON *value)
-{
-    cleanup_free char *key = key_taken;
-    struct strmap_entry *entry = strmap_at(known, key);
-    if (!entry->value)
-        entry->value = (void *)value;
-    return entry;
-}
+/* A subset of the input. */
+struct source {
+    struct member *members;
+    size_t count;
+};
+
+struct port {
+    const char *key;
+    const cJSON *json; /* NULL for the addresses of subsets without ports */
+    size_t *sources;   /* positions */
+    size_t source_count;
+};
+
+struct packer {
+    struct source *sources;
+    size_t source_count;
+    size_t budget;                          /* how many more members may be merged */
+    struct strmap addresses, ports;         /* key -> the JSON; key -> struct port */
+    struct strmap by_sources, by_addresses; /* -> a subset of the result */
+    cJSON *result;
+};
 
 static char *port_key(const cJSON *port)
 {
@@ -38,59 +52,149 @@ static char *address_key(const cJSON *address)
                       json_str_or(address, "targetRef.uid", ""));
 }
 
-static int compare_pairs(const void *left, const void *right)
+static void read_addresses(struct packer *p, struct source *source, const cJSON *list, bool ready)
 {
-    const struct pair *a = left, *b = right;
-    if (a->port != b->port)
-        return strcmp(a->port->key, b->port->key);
+    const cJSON *address;
+    cJSON_ArrayForEach (address, list) {
+        cleanup_free char *key = address_key(address);
+        struct strmap_entry *entry = strmap_at(&p->addresses, key);
+        if (!entry->value)
+            entry->value = (void *)address;
+        ARRAY_GROW(source->members, source->count);
+        source->members[source->count++] = (struct member){entry, ready};
+    }
+}
+
+/* Notes that the next source has the port. */
+static void read_port(struct packer *p, const cJSON *json)
+{
+    cleanup_free char *key = port_key(json);
+    struct strmap_entry *entry = strmap_at(&p->ports, key);
+    if (!entry->value)
+        entry->value = mem_dup(&(struct port){.key = entry->key, .json = json}, sizeof(struct port));
+    struct port *port = entry->value;
+    if (port->source_count && port->sources[port->source_count - 1] == p->source_count)
+        return;
+    ARRAY_GROW(port->sources, port->source_count);
+    port->sources[port->source_count++] = p->source_count;
+}
+
+static void read_subset(struct packer *p, const cJSON *subset)
+{
+    struct source source = {0};
+    read_addresses(p, &source, json_get(subset, "addresses"), true);
+    read_addresses(p, &source, json_get(subset, "notReadyAddresses"), false);
+    if (!source.count)
+        return;
+    const cJSON *port = cJSON_GetArrayItem(json_get(subset, "ports"), 0);
+    do
+        read_port(p, port);
+    while (port && (port = port->next));
+    ARRAY_GROW(p->sources, p->source_count);
+    p->sources[p->source_count++] = source;
+    p->budget += source.count;
+}
+
+static int compare_members(const void *left, const void *right)
+{
+    const struct member *a = left, *b = right;
     return a->address != b->address ? strcmp(a->address->key, b->address->key) : a->ready - b->ready;
 }
 
-/* Of equal pairs, one that is not ready is kept. Returns how many are left. */
-static size_t sort_unique(struct pair *pairs, size_t count)
+/* Of equal addresses, one that is not ready is kept. Returns how many are left. */
+static size_t sort_unique(struct member *members, size_t count)
 {
     size_t kept = 0;
-    array_sort(pairs, count, sizeof(*pairs), compare_pairs);
+    array_sort(members, count, sizeof(*members), compare_members);
     for (size_t i = 0; i < count; i++)
-        if (!kept || pairs[i].port != pairs[kept - 1].port || pairs[i].address != pairs[kept - 1].address)
-            pairs[kept++] = pairs[i];
+        if (!kept || members[i].address != members[kept - 1].address)
+            members[kept++] = members[i];
     return kept;
 }
 
-/* pairs: those of one port. */
-static void add_port(cJSON *subsets, struct strmap *by_addresses, const struct pair *pairs, size_t count)
+static cJSON *subset_with(struct packer *p, const struct member *members, size_t count)
 {
     cleanup_buf struct buf key = {0};
     for (size_t i = 0; i < count; i++) {
-        buf_adds(&key, pairs[i].address->key);
-        buf_addc(&key, pairs[i].ready ? '+' : '!');
+        buf_adds(&key, members[i].address->key);
+        buf_addc(&key, members[i].ready ? '+' : '!');
     }
-    struct strmap_entry *subset = strmap_at(by_addresses, buf_str(&key));
+    struct strmap_entry *subset = strmap_at(&p->by_addresses, buf_str(&key));
     if (!subset->value) {
-        cJSON_AddItemToArray(subsets, subset->value = cJSON_CreateObject());
+        cJSON_AddItemToArray(p->result, subset->value = cJSON_CreateObject());
         for (size_t i = 0; i < count; i++)
             cJSON_AddItemToArray(
-                json_ensure_array(subset->value, pairs[i].ready ? "addresses" : "notReadyAddresses"),
-                json_dup(pairs[i].address->value));
+                json_ensure_array(subset->value, members[i].ready ? "addresses" : "notReadyAddresses"),
+                json_dup(members[i].address->value));
     }
-    if (pairs->port->value)
-        cJSON_AddItemToArray(json_ensure_array(subset->value, "ports"), json_dup(pairs->port->value));
+    return subset->value;
 }
 
-cJSON *subsets_pack(const struct subset_entry *entries, size_t count)
+/* NULL when the budget is used up. */
+static cJSON *merge_sources(struct packer *p, const struct port *port)
 {
-    cleanup_strmap struct strmap ports = {0}, addresses = {0}, by_addresses = {0};
-    cleanup_free struct pair *pairs = mem_alloc((count + 1) * sizeof(*pairs));
-    for (size_t i = 0; i < count; i++)
-        pairs[i] = (struct pair){intern(&ports, port_key(entries[i].port), entries[i].port),
-                                 intern(&addresses, address_key(entries[i].address), entries[i].address),
-                                 entries[i].ready};
-    count = sort_unique(pairs, count);
-    cJSON *subsets = cJSON_CreateArray();
-    for (size_t first = 0, end = 0; first < count; first = end) {
-        while (end < count && pairs[end].port == pairs[first].port)
-            end++;
-        add_port(subsets, &by_addresses, pairs + first, end - first);
+    cleanup_free struct member *members = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < port->source_count; i++) {
+        const struct source *source = &p->sources[port->sources[i]];
+        if (source->count > p->budget)
+            return NULL;
+        p->budget -= source->count;
+        for (size_t j = 0; j < source->count; j++) {
+            ARRAY_GROW(members, count);
+            members[count++] = source->members[j];
+        }
     }
-    return subsets;
+    return subset_with(p, members, sort_unique(members, count));
+}
+
+static bool add_port(struct packer *p, const struct port *port)
+{
+    cleanup_buf struct buf key = {0};
+    for (size_t i = 0; i < port->source_count; i++)
+        buf_printf(&key, "%zu ", port->sources[i]);
+    struct strmap_entry *subset = strmap_at(&p->by_sources, buf_str(&key));
+    if (!subset->value)
+        subset->value = merge_sources(p, port);
+    if (subset->value && port->json)
+        cJSON_AddItemToArray(json_ensure_array(subset->value, "ports"), json_dup(port->json));
+    return subset->value != NULL;
+}
+
+static int compare_ports(const void *left, const void *right)
+{
+    return strcmp((*(struct port *const *)left)->key, (*(struct port *const *)right)->key);
+}
+
+static void free_port(void *port)
+{
+    free(((struct port *)port)->sources);
+    free(port);
+}
+
+cJSON *subsets_pack(const cJSON *subsets)
+{
+    struct packer p = {.budget = SUBSETS_REPEATS_MAX, .result = cJSON_CreateArray()};
+    const cJSON *subset;
+    cJSON_ArrayForEach (subset, subsets)
+        read_subset(&p, subset);
+    cleanup_free struct port **ports = mem_alloc((p.ports.count + 1) * sizeof(*ports));
+    size_t count = 0;
+    STRMAP_EACH (port, &p.ports)
+        ports[count++] = port->value;
+    array_sort(ports, count, sizeof(*ports), compare_ports);
+    for (size_t i = 0; p.result && i < count; i++) {
+        if (!add_port(&p, ports[i])) {
+            cJSON_Delete(p.result);
+            p.result = NULL;
+        }
+    }
+    for (size_t i = 0; i < p.source_count; i++)
+        free(p.sources[i].members);
+    free(p.sources);
+    strmap_clear(&p.ports, free_port);
+    strmap_clear(&p.addresses, NULL);
+    strmap_clear(&p.by_sources, NULL);
+    strmap_clear(&p.by_addresses, NULL);
+    return p.result;
 }

@@ -1,14 +1,11 @@
 /* Endpoints.subsets: addresses grouped by the ports that they have in common. */
 #pragma once
 #include <cjson/cJSON.h>
-#include <stdbool.h>
-#include <stddef.h>
 
-struct subset_entry {
-    const cJSON *address; /* EndpointAddress */
-    const cJSON *port;    /* EndpointPort; NULL for a headless Service without ports */
-    bool ready;
-};
-/* Repacked and sorted, so that equal sets of entries give equal JSON. An array (empty if there are
- * no entries). */
-cJSON *subsets_pack(const struct subset_entry *entries, size_t count);
+/* Ports that have different sets of addresses cannot share a subset, so repacking may repeat
+ * addresses. It does so at most this often. */
+enum { SUBSETS_REPEATS_MAX = 50000 };
+
+/* Repacks and sorts an array of EndpointSubset, so that equal meanings give equal JSON. Returns a
+ * new array, or NULL above the limit. */
+cJSON *subsets_pack(const cJSON *subsets);

@@ -41,7 +41,7 @@ static void wanted_free(struct slice_endpoint *w, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         cJSON_Delete(w[i].endpoint);
-        cJSON_Delete(w[i].ports);
+        cJSON_Delete((cJSON *)w[i].ports);
     }
     free(w);
 }
@@ -172,14 +172,15 @@ END_TEST
 
 START_TEST(subsets_are_packed_by_ports)
 {
-    cleanup_json cJSON *a = parse("{\"ip\":\"10.0.0.2\",\"targetRef\":{\"uid\":\"2\"}}"),
-                       *b = parse("{\"ip\":\"10.0.0.1\",\"targetRef\":{\"uid\":\"1\"}}"),
-                       *c = parse("{\"ip\":\"10.0.0.3\",\"targetRef\":{\"uid\":\"3\"}}");
-    cleanup_json cJSON *http = parse("{\"name\":\"http\",\"port\":80,\"protocol\":\"TCP\"}"),
-                       *https = parse("{\"name\":\"https\",\"port\":443,\"protocol\":\"TCP\"}");
-    const struct subset_entry entries[] = {{a, https, true}, {b, http, true},  {a, http, true},
-                                           {b, https, true}, {c, http, false}, {c, https, false}};
-    cleanup_json cJSON *s = subsets_pack(entries, ARRAY_LEN(entries));
+#define A     "{\"ip\":\"10.0.0.2\",\"targetRef\":{\"uid\":\"2\"}}"
+#define B     "{\"ip\":\"10.0.0.1\",\"targetRef\":{\"uid\":\"1\"}}"
+#define C     "{\"ip\":\"10.0.0.3\",\"targetRef\":{\"uid\":\"3\"}}"
+#define HTTP  "{\"name\":\"http\",\"port\":80,\"protocol\":\"TCP\"}"
+#define HTTPS "{\"name\":\"https\",\"port\":443,\"protocol\":\"TCP\"}"
+#define TWO_SUBSETS "{\"addresses\":[" A "],\"ports\":[" HTTPS "]},{\"addresses\":[" B "],\"ports\":[" HTTP "]}"
+    cleanup_json cJSON *input = parse("[" TWO_SUBSETS ",{\"addresses\":[" A "," B "," C "],"
+                                      "\"notReadyAddresses\":[" C "],\"ports\":[" HTTPS "," HTTP "]}]");
+    cleanup_json cJSON *s = subsets_pack(input);
     cleanup_json cJSON *want =
         parse("[{\"addresses\":[{\"ip\":\"10.0.0.1\",\"targetRef\":{\"uid\":\"1\"}},{\"ip\":\"10.0."
               "0.2\",\"targetRef\":{\"uid\":\"2\"}}],"
@@ -189,9 +190,9 @@ START_TEST(subsets_are_packed_by_ports)
     cleanup_free char *text = json_text(s);
     ck_assert_msg(json_equal(s, want), "%s", text);
     /* A port with other addresses is a subset of its own. */
-    cleanup_json cJSON *two = subsets_pack(entries, 2);
+    cleanup_json cJSON *apart = parse("[" TWO_SUBSETS "]"), *two = subsets_pack(apart);
     ck_assert_int_eq(cJSON_GetArraySize(two), 2);
-    cleanup_json cJSON *none = subsets_pack(NULL, 0);
+    cleanup_json cJSON *none = subsets_pack(NULL);
     ck_assert_int_eq(cJSON_GetArraySize(none), 0);
 }
 END_TEST
