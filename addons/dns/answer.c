@@ -168,18 +168,24 @@ static void put_srv(struct reply *r, const struct srv *srv, uint16_t weight)
 static void put_service_ports(struct reply *r, const struct zone_service *s, const char *port,
                               const char *protocol)
 {
-    size_t count = 0, capacity = 0;
+    enum { SRV_MAX = 4096 }; /* more than the largest message holds */
+    size_t count = 0, capacity = 0, first = 0;
+    const struct zone_port *searched = NULL;
     struct srv *list = NULL;
     bool headless = s->kind == ZONE_HEADLESS;
     size_t rounds = headless ? s->endpoint_count : 1;
     struct endpoint_cursor cursor = {.service = s, .next = round_robin_start(rounds)};
-    for (size_t i = 0; i < rounds; i++) {
+    for (size_t i = 0; i < rounds && count < SRV_MAX; i++) {
         const struct zone_endpoint *e = headless ? next_endpoint(&cursor) : NULL;
         const struct zone_port *ports = e ? s->slices[cursor.slice]->ports : s->ports;
         size_t port_count = e ? s->slices[cursor.slice]->port_count : s->port_count;
-        for (size_t p = 0; p < port_count; p++) {
-            if (port && (strcmp(ports[p].name, port) || strcmp(ports[p].protocol, protocol)))
-                continue;
+        /* Names are unique, and the endpoints of a slice share its ports. */
+        if (ports != searched)
+            for (first = 0; port && first < port_count; first++)
+                if (!strcmp(ports[first].name, port) && !strcmp(ports[first].protocol, protocol))
+                    break;
+        searched = ports;
+        for (size_t p = first; p < port_count && (!port || p == first) && count < SRV_MAX; p++) {
             ARRAY_RESERVE(list, count, capacity);
             list[count++] = (struct srv){s, e, ports[p].number};
         }

@@ -18,6 +18,7 @@ struct holder {
 struct by_address {
     struct zone_address address; /* first: what is compared */
     struct holder *holders;
+    const void *removed; /* the record that was removed last: it may list the address many times */
 };
 /* A name, with how many pods have that address in that namespace. */
 struct counted {
@@ -147,15 +148,17 @@ static void index_address(struct zone *z, const struct zone_address *address,
     struct holder *h = mem_alloc(sizeof(*h));
     *h = (struct holder){.next = (*found)->holders, .record = record, .endpoint = e};
     (*found)->holders = h;
+    (*found)->removed = NULL;
 }
 
 static void unindex_address(struct zone *z, const struct zone_address *address,
                             const void *record)
 {
     struct by_address **found = tfind(address, &z->addresses, compare_addresses);
-    if (!found)
+    if (!found || (*found)->removed == record)
         return;
     struct by_address *a = *found;
+    a->removed = record;
     for (struct holder **p = &a->holders; *p;) {
         struct holder *h = *p;
         if (h->record != record) {
