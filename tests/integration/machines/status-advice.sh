@@ -18,6 +18,12 @@ cured one init-unfinished follow one 'skiff init'
 on one systemctl stop skiff-etcd-lite
 cured one service-stopped follow one journalctl 'skiff upgrade'
 
+# A table with the flag "owner" refuses all other programs for as long as its creator runs.
+must "another program takes kube-proxy's table" on one systemd-run --unit=intruder sh -c \
+    '{ echo "delete table ip kube-proxy; add table ip kube-proxy { flags owner; }"; sleep infinity; } | nft -i'
+stop_intruder() { advised "Services .*not permitted" && follow one nft journalctl && on one systemctl stop intruder; }
+cured one proxy-failing stop_intruder
+
 echo '--- {apiVersion: kubelet.config.k8s.io/v1beta1, kind: KubeletConfiguration, podLogsDir: /srv,
     enableServer: false}' >"$MACHINES/one/etc/kubelet.yaml"
 must "protective settings that are ignored can be applied" apply_settings one \

@@ -108,6 +108,10 @@ const struct problem problem_table[PROBLEM_COUNT] = {
         "containerd was started without its drop-ins: {1}; correct or remove them and run "
         "`skiff upgrade`, or install what they need and run `{2}`"},
     [PROBLEM_CNI_UNUSABLE] = {"cni-unusable", "CNI", .text = "{1}", .is_cause = true},
+    [PROBLEM_PROXY_FAILING] = {"proxy-failing", "kube-proxy", .text =
+        "kube-proxy cannot program this machine's {1} ({2}), and keeps trying; stop any program "
+        "that changes or owns its tables, which `nft list ruleset` shows, and check that the "
+        "kernel's modules can be loaded", .is_cause = true, .component = "kube-proxy"},
 
     [PROBLEM_API_UNRESPONSIVE] = {"api-unresponsive", "API", .text =
         "{1}", .is_cause = true, .component = "apiserver"},

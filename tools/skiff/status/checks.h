@@ -19,6 +19,9 @@ void status_check_agent(struct report *report);
 /* protection_check.c */
 void status_check_protection(struct report *report);
 
+/* proxy_check.c */
+void status_check_proxy(struct report *report);
+
 /* cluster_checks.c */
 void status_check_store(struct report *report);
 /* The API, and through it the nodes, the add-ons, the volumes and the pod network. */
