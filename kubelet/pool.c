@@ -1,9 +1,12 @@
 /* A thread pool with a FIFO of jobs and a heap of timers under one lock. There is no timer thread:
  * one idle worker waits for the earliest timer, and the others exit after 3 s without work. A
- * worker that takes a job first calls on another if more jobs or timers are waiting. */
+ * worker that takes a job first calls on another if more jobs or timers are waiting. An
+ * owner's jobs beyond its share wait in a queue of their own, and join the end of the FIFO one by
+ * one. */
 #include "kubelet/pool.h"
 #include "common/base/heap.h"
 #include "common/base/mem.h"
+#include "common/base/strmap.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include <pthread.h>
@@ -17,10 +20,15 @@ struct job {
     struct job *next;
     void (*fn)(void *);
     void *arg;
+    struct strmap_entry *owner; /* in the pool's owners, or NULL */
     /* While it waits for its time: */
     int64_t at;
     uint64_t order; /* timers of one instant fire in the order they were set */
     size_t heap_at;
+};
+struct owner {
+    unsigned admitted;        /* its jobs that run or are in the FIFO */
+    struct job *head, **tail; /* its other jobs */
 };
 struct pool {
     pthread_mutex_t lock;
@@ -30,6 +38,9 @@ struct pool {
     struct heap timers;
     uint64_t order;
     unsigned threads, idle, max_threads;
+    unsigned share;       /* 0: it has no owners */
+    struct strmap owners; /* those with jobs */
+    uint64_t started;     /* jobs so far */
     unsigned pending; /* jobs queued that no idle thread was woken for yet */
     bool watching;    /* an idle thread waits for the earliest timer */
     bool stopping;
@@ -53,10 +64,33 @@ struct pool *pool_new(unsigned max_threads)
     return p;
 }
 
+struct pool *pool_new_shared(unsigned max_threads, unsigned share)
+{
+    struct pool *p = pool_new(max_threads);
+    p->share = share;
+    return p;
+}
+
 static void push_job(struct pool *p, struct job *j)
 {
     *p->tail = j;
     p->tail = &j->next;
+}
+
+/* Frees a job that has run, and passes its place on to the owner's next one. */
+static void retire_job(struct pool *p, struct job *j)
+{
+    struct owner *owner = j->owner ? j->owner->value : NULL;
+    if (owner && owner->head) {
+        struct job *next = owner->head;
+        if (!(owner->head = next->next))
+            owner->tail = &owner->head;
+        next->next = NULL;
+        push_job(p, next);
+    } else if (owner && --owner->admitted == 0) {
+        free(strmap_remove(&p->owners, j->owner->key));
+    }
+    free(j);
 }
 
 static void fire_timer(struct pool *p, struct job *j)
@@ -115,22 +149,26 @@ static void *thread_main(void *arg)
             /* While this one works, another must be there for what comes next and for the timers. */
             if (p->head || (p->timers.count && p->idle == 0))
                 need_thread(p);
+            p->started++;
             pthread_mutex_unlock(&p->lock);
             j->fn(j->arg);
-            free(j);
             pthread_mutex_lock(&p->lock);
+            retire_job(p, j);
             idle_since = time_monotonic_ms();
             continue;
         }
         int64_t until = idle_since + IDLE_MS;
         bool keep = p->timers.count && !p->watching; /* one thread stays for the timers */
-        if (!keep && time_monotonic_ms() >= until)
+        bool is_last = p->share && p->threads == 1;   /* the node may run out of process IDs */
+        if (!keep && !is_last && time_monotonic_ms() >= until)
             break;
         p->idle++;
         if (keep) {
             p->watching = true;
             wait_until(p, ((const struct job *)heap_first(&p->timers))->at);
             p->watching = false;
+        } else if (is_last) {
+            pthread_cond_wait(&p->work, &p->lock);
         } else {
             wait_until(p, until);
         }
@@ -149,6 +187,75 @@ void pool_run(struct pool *p, void (*fn)(void *), void *arg)
     if (!p->stopping)
         need_thread(p);
     pthread_mutex_unlock(&p->lock);
+}
+
+void pool_run_for(struct pool *p, const char *name, void (*fn)(void *), void *arg)
+{
+    if (!p->share) {
+        pool_run(p, fn, arg);
+        return;
+    }
+    pthread_mutex_lock(&p->lock);
+    struct strmap_entry *entry = strmap_at(&p->owners, name);
+    struct owner *owner = entry->value;
+    if (!owner) {
+        entry->value = owner = mem_alloc(sizeof(*owner));
+        owner->tail = &owner->head;
+    }
+    struct job *j = mem_dup(&(struct job){.fn = fn, .arg = arg, .owner = entry}, sizeof(*j));
+    if (owner->admitted < p->share) {
+        owner->admitted++;
+        push_job(p, j);
+        if (!p->stopping)
+            need_thread(p);
+    } else {
+        *owner->tail = j;
+        owner->tail = &j->next;
+    }
+    pthread_mutex_unlock(&p->lock);
+}
+
+bool pool_cancel_waiting(struct pool *p, const char *name, void (*fn)(void *), void *arg)
+{
+    pthread_mutex_lock(&p->lock);
+    struct owner *owner = strmap_get(&p->owners, name);
+    struct job **link = owner ? &owner->head : NULL;
+    while (link && *link && ((*link)->fn != fn || (*link)->arg != arg))
+        link = &(*link)->next;
+    struct job *found = link ? *link : NULL;
+    if (found && !(*link = found->next))
+        owner->tail = link;
+    pthread_mutex_unlock(&p->lock);
+    bool was_waiting = found != NULL;
+    free(found);
+    return was_waiting;
+}
+
+bool pool_cancel_timer(struct pool *p, void (*fn)(void *), void *arg)
+{
+    bool was_set = false;
+    pthread_mutex_lock(&p->lock);
+    for (size_t i = 0; i < p->timers.count && !was_set; i++) {
+        struct job *j = p->timers.items[i];
+        was_set = j->fn == fn && j->arg == arg;
+        if (was_set) {
+            heap_remove(&p->timers, j);
+            free(j);
+        }
+    }
+    pthread_mutex_unlock(&p->lock);
+    return was_set;
+}
+
+bool pool_has_advanced(struct pool *p, uint64_t *mark)
+{
+    pthread_mutex_lock(&p->lock);
+    bool has_advanced = !p->head || p->started != *mark;
+    *mark = p->started;
+    if (!has_advanced && !p->stopping)
+        need_thread(p); /* the last attempt to create one may have failed */
+    pthread_mutex_unlock(&p->lock);
+    return has_advanced;
 }
 
 void pool_run_after(struct pool *p, int64_t delay_ms, void (*fn)(void *), void *arg)
@@ -192,8 +299,9 @@ void pool_free(struct pool *p)
         if (!j)
             break;
         j->fn(j->arg);
-        free(j);
+        retire_job(p, j);
     }
+    strmap_clear(&p->owners, NULL);
     heap_clear(&p->timers);
     pthread_mutex_destroy(&p->lock);
     pthread_cond_destroy(&p->work);
