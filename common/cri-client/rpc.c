@@ -1,8 +1,9 @@
-/* The gRPC client for the runtime, for plug-ins and for gRPC probes. Every call blocks its own
- * thread, and waits until its deadline for a server that is not up yet. A client keeps track of one
+/* The gRPC client for the runtime and for plug-ins. A call blocks its own thread, except for
+ * rpc_call_start(), and waits until its deadline for a server that is not up yet. A client keeps track of one
  * server stream only: the one that rpc_client_stop() cancels. */
 #include "common/cri-client/rpc.h"
 #include "common/base/mem.h"
+#include "common/base/thread.h"
 #include <assert.h>
 #include <grpc/byte_buffer.h>
 #include <grpc/byte_buffer_reader.h>
@@ -20,6 +21,7 @@ struct rpc_client {
     pthread_mutex_t lock;
     grpc_call *stream; /* the open server stream, if any; guarded by lock */
     bool stopping;     /* guarded by lock */
+    grpc_completion_queue *completed; /* for rpc_call_start(), or NULL */
 };
 
 static void silent_log(gpr_log_func_args *args)
@@ -70,7 +72,7 @@ void rpc_client_free(struct rpc_client *c)
  * for connecting: it gets on with that only while somebody waits in a call (or every five seconds). */
 #define WAIT_FOR_SERVER GRPC_INITIAL_METADATA_WAIT_FOR_READY
 
-static void status_error(grpc_status_code status, grpc_slice details, struct error **err)
+void rpc_status_error(int status, const char *details, size_t len, struct error **err)
 {
     static const struct {
         const char *name;
@@ -95,8 +97,12 @@ static void status_error(grpc_status_code status, grpc_slice details, struct err
         {"Unauthenticated", 401},
     };
     size_t i = (size_t)status < ARRAY_LEN(codes) ? (size_t)status : GRPC_STATUS_UNKNOWN;
-    error_set(err, codes[i].http, codes[i].name, "rpc error: code = %s desc = %.*s", codes[i].name,
-              (int)GRPC_SLICE_LENGTH(details), (const char *)GRPC_SLICE_START_PTR(details));
+    error_set(err, codes[i].http, codes[i].name, "rpc error: code = %s desc = %.*s", codes[i].name, (int)len, details);
+}
+
+static void status_error(grpc_status_code status, grpc_slice details, struct error **err)
+{
+    rpc_status_error((int)status, (const char *)GRPC_SLICE_START_PTR(details), GRPC_SLICE_LENGTH(details), err);
 }
 
 static void append_message(grpc_byte_buffer *message, struct buf *out)
@@ -156,68 +162,133 @@ bool rpc_unary(struct rpc_client *c, const char *method, const void *request, si
     return rpc_unary_with(c, NULL, NULL, method, request, len, timeout_ms, answer, err);
 }
 
-bool rpc_unary_with(struct rpc_client *c, const char *header, const char *value, const char *method,
-                    const void *request, size_t len, int64_t timeout_ms, struct buf *answer,
-                    struct error **err)
-{
-    grpc_metadata own = {0};
-    if (header) {
-        own.key = grpc_slice_from_static_string(header);
-        own.value = grpc_slice_from_static_string(value);
-    }
-    gpr_timespec deadline = gpr_inf_future(GPR_CLOCK_MONOTONIC);
-    if (timeout_ms > 0)
-        deadline = gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_millis(timeout_ms, GPR_TIMESPAN));
-    grpc_completion_queue *cq = grpc_completion_queue_create_for_pluck(NULL);
-    grpc_slice method_slice = grpc_slice_from_copied_string(method);
-    grpc_call *call = grpc_channel_create_call(c->channel, NULL, GRPC_PROPAGATE_DEFAULTS, cq, method_slice,
-                                               NULL, deadline, NULL);
-    grpc_slice request_slice = grpc_slice_from_copied_buffer(request, len);
-    grpc_byte_buffer *send = grpc_raw_byte_buffer_create(&request_slice, 1);
-    grpc_byte_buffer *received = NULL;
+struct rpc_call {
+    grpc_call *call;
+    grpc_metadata own;
+    grpc_byte_buffer *send, *received;
     grpc_metadata_array initial, trailing;
-    grpc_metadata_array_init(&initial);
-    grpc_metadata_array_init(&trailing);
-    grpc_status_code status = GRPC_STATUS_UNKNOWN;
-    grpc_slice details = grpc_empty_slice();
+    grpc_status_code status;
+    grpc_slice details;
+    rpc_done *done;
+    void *userdata;
+};
+
+/* The queue gets the call as its tag when the call has ended. */
+static void begin_unary(struct rpc_call *u, struct rpc_client *c, grpc_completion_queue *cq, const char *method,
+                        const void *request, size_t len, int64_t timeout_ms)
+{
+    const int64_t longest_ms = 27000LL * 3600 * 1000; /* gRPC would send this in place of a longer timeout */
+    gpr_timespec deadline = gpr_inf_future(GPR_CLOCK_MONOTONIC);
+    if (timeout_ms > 0 && timeout_ms < longest_ms)
+        deadline = gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_millis(timeout_ms, GPR_TIMESPAN));
+    grpc_slice method_slice = grpc_slice_from_copied_string(method);
+    u->call = grpc_channel_create_call(c->channel, NULL, GRPC_PROPAGATE_DEFAULTS, cq, method_slice, NULL, deadline, NULL);
+    grpc_slice_unref(method_slice);
+    grpc_slice request_slice = grpc_slice_from_copied_buffer(request, len);
+    u->send = grpc_raw_byte_buffer_create(&request_slice, 1);
+    grpc_slice_unref(request_slice);
+    grpc_metadata_array_init(&u->initial);
+    grpc_metadata_array_init(&u->trailing);
+    u->status = GRPC_STATUS_UNKNOWN;
+    u->details = grpc_empty_slice();
     grpc_op ops[6];
     memset(ops, 0, sizeof(ops));
     ops[0].op = GRPC_OP_SEND_INITIAL_METADATA;
     ops[0].flags = WAIT_FOR_SERVER;
-    ops[0].data.send_initial_metadata.count = header ? 1 : 0;
-    ops[0].data.send_initial_metadata.metadata = &own;
+    ops[0].data.send_initial_metadata.count = GRPC_SLICE_LENGTH(u->own.key) ? 1 : 0;
+    ops[0].data.send_initial_metadata.metadata = &u->own;
     ops[1].op = GRPC_OP_SEND_MESSAGE;
-    ops[1].data.send_message.send_message = send;
+    ops[1].data.send_message.send_message = u->send;
     ops[2].op = GRPC_OP_SEND_CLOSE_FROM_CLIENT;
     ops[3].op = GRPC_OP_RECV_INITIAL_METADATA;
-    ops[3].data.recv_initial_metadata.recv_initial_metadata = &initial;
+    ops[3].data.recv_initial_metadata.recv_initial_metadata = &u->initial;
     ops[4].op = GRPC_OP_RECV_MESSAGE;
-    ops[4].data.recv_message.recv_message = &received;
+    ops[4].data.recv_message.recv_message = &u->received;
     ops[5].op = GRPC_OP_RECV_STATUS_ON_CLIENT;
-    ops[5].data.recv_status_on_client.trailing_metadata = &trailing;
-    ops[5].data.recv_status_on_client.status = &status;
-    ops[5].data.recv_status_on_client.status_details = &details;
-    grpc_call_error started = grpc_call_start_batch(call, ops, ARRAY_LEN(ops), ops, NULL);
+    ops[5].data.recv_status_on_client.trailing_metadata = &u->trailing;
+    ops[5].data.recv_status_on_client.status = &u->status;
+    ops[5].data.recv_status_on_client.status_details = &u->details;
+    grpc_call_error started = grpc_call_start_batch(u->call, ops, ARRAY_LEN(ops), u, NULL);
     assert(started == GRPC_CALL_OK);
     (void)started;
-    pluck_or_cancel(cq, ops, call);
+}
 
-    bool ok = status == GRPC_STATUS_OK;
+/* Frees all but u->call. */
+static bool end_unary(struct rpc_call *u, struct buf *answer, struct error **err)
+{
+    bool ok = u->status == GRPC_STATUS_OK;
     if (ok)
-        append_message(received, answer);
+        append_message(u->received, answer);
     else
-        status_error(status, details, err);
-    if (received)
-        grpc_byte_buffer_destroy(received);
-    grpc_byte_buffer_destroy(send);
-    grpc_slice_unref(request_slice);
-    grpc_slice_unref(method_slice);
-    grpc_slice_unref(details);
-    grpc_metadata_array_destroy(&initial);
-    grpc_metadata_array_destroy(&trailing);
-    grpc_call_unref(call);
+        status_error(u->status, u->details, err);
+    if (u->received)
+        grpc_byte_buffer_destroy(u->received);
+    grpc_byte_buffer_destroy(u->send);
+    grpc_slice_unref(u->details);
+    grpc_metadata_array_destroy(&u->initial);
+    grpc_metadata_array_destroy(&u->trailing);
+    return ok;
+}
+
+bool rpc_unary_with(struct rpc_client *c, const char *header, const char *value, const char *method,
+                    const void *request, size_t len, int64_t timeout_ms, struct buf *answer,
+                    struct error **err)
+{
+    struct rpc_call u = {0};
+    if (header) {
+        u.own.key = grpc_slice_from_static_string(header);
+        u.own.value = grpc_slice_from_static_string(value);
+    }
+    grpc_completion_queue *cq = grpc_completion_queue_create_for_pluck(NULL);
+    begin_unary(&u, c, cq, method, request, len, timeout_ms);
+    pluck_or_cancel(cq, &u, u.call);
+    bool ok = end_unary(&u, answer, err);
+    grpc_call_unref(u.call);
     drain_and_destroy(cq);
     return ok;
+}
+
+static void *complete_calls(void *queue)
+{
+    for (;;) {
+        grpc_event event = grpc_completion_queue_next(queue, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
+        if (event.type != GRPC_OP_COMPLETE)
+            return NULL;
+        struct rpc_call *u = event.tag;
+        cleanup_buf struct buf answer = {0};
+        struct error *failure = NULL;
+        end_unary(u, &answer, &failure);
+        u->done(u->userdata, &answer, failure);
+    }
+}
+
+bool rpc_client_start_thread(struct rpc_client *c, struct error **err)
+{
+    c->completed = grpc_completion_queue_create_for_next(NULL);
+    return thread_start_detached(complete_calls, c->completed, err);
+}
+
+struct rpc_call *rpc_call_start(struct rpc_client *c, const char *method, const struct buf *request,
+                                int64_t timeout_ms, rpc_done *done, void *userdata)
+{
+    assert(c->completed);
+    struct rpc_call *u = mem_alloc(sizeof(*u));
+    u->done = done;
+    u->userdata = userdata;
+    begin_unary(u, c, c->completed, method, buf_str(request), request->len, timeout_ms);
+    return u;
+}
+
+void rpc_call_cancel(struct rpc_call *u)
+{
+    grpc_call_cancel(u->call, NULL);
+}
+
+void rpc_call_free(struct rpc_call *u)
+{
+    if (u)
+        grpc_call_unref(u->call);
+    free(u);
 }
 
 bool rpc_server_stream(struct rpc_client *c, const char *method, const void *request, size_t len,

@@ -1,5 +1,5 @@
-/* gRPC calls over a Unix socket, by gRPC core's C API: blocking unary calls with a deadline, and
- * server streams. Thread-safe. Bytes in, bytes out; protobuf stays with the caller. */
+/* gRPC calls over a Unix socket, by gRPC core's C API: unary calls with a deadline, and server
+ * streams. Thread-safe. Bytes in, bytes out; protobuf stays with the caller. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,6 +26,22 @@ bool rpc_unary_with(struct rpc_client *c, const char *header, const char *value,
 /* From now on, this thread's unary calls ask the function four times a second while they wait, and
  * are cancelled when it returns true. NULL ends that. */
 void rpc_cancel_when(bool (*should_cancel)(void *userdata), void *userdata);
+/* Sets the error that a gRPC status code and its message stand for. */
+void rpc_status_error(int status, const char *details, size_t len, struct error **err);
+
+/* Starts the one thread that completes all calls of rpc_call_start(). The client must then live as
+ * long as the process. */
+bool rpc_client_start_thread(struct rpc_client *c, struct error **err);
+/* Runs on that thread, and must not block. It owns `failure`, which is NULL on success. */
+typedef void rpc_done(void *userdata, const struct buf *answer, struct error *failure);
+/* Starts a unary call and returns at once. */
+struct rpc_call *rpc_call_start(struct rpc_client *c, const char *method, const struct buf *request,
+                                int64_t timeout_ms, rpc_done *done, void *userdata);
+/* Makes the call end soon with the code 499, unless it has ended. */
+void rpc_call_cancel(struct rpc_call *call);
+/* After `done` was called. Accepts NULL. */
+void rpc_call_free(struct rpc_call *call);
+
 /* Calls on_message on this thread for each message until the stream ends, on_message returns false,
  * or rpc_client_stop() is called. Returns true when the server ended the stream without an error.
  */
