@@ -30,6 +30,7 @@ struct component_server {
     struct kube_client *client;
     atomic_int asking;
     bool (*ready)(void *userdata, struct error **why);
+    bool (*healthy)(void *userdata, struct error **why);
     void *userdata;
     struct component_page page;
     bool has_client_ca, authorizes_certificates, has_short_paths, has_zpages;
@@ -203,6 +204,15 @@ static enum MHD_Result serve_own_page(struct page_request *r)
     return suspend_request(r, render_own_page);
 }
 
+static enum MHD_Result serve_health(const struct page_request *r)
+{
+    cleanup_error struct error *why = NULL;
+    if (!r->server->healthy || r->server->healthy(r->server->userdata, &why))
+        return reply_text(r, 200, "ok");
+    cleanup_free char *text = mem_printf("%s\nhealthz check failed\n", error_message(why));
+    return reply_text(r, 500, text);
+}
+
 static enum MHD_Result serve_readiness(const struct page_request *r, const char *success)
 {
     cleanup_error struct error *why = NULL;
@@ -231,7 +241,7 @@ static enum MHD_Result serve_page(void *server, struct MHD_Connection *connectio
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
         return reply_text(r, 405, "method not allowed\n");
     if (!strcmp(path, "/healthz") || !strcmp(path, "/livez"))
-        return reply_text(r, 200, "ok");
+        return serve_health(r);
     if (!strcmp(path, "/readyz"))
         return serve_readiness(r, "ok");
     if (r->server->has_short_paths && !strcmp(path, "/health"))
@@ -373,6 +383,7 @@ struct component_server *component_serve(const struct component_server_options *
     struct component_server *s = mem_alloc(sizeof(*s));
     metrics_add_build_info();
     s->ready = o->ready;
+    s->healthy = o->healthy;
     s->page = o->page;
     s->client = o->client;
     s->userdata = o->userdata;

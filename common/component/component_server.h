@@ -31,7 +31,8 @@ struct component_server_options {
     /* Paths that need no credentials, joined by commas; one that ends with "*" is a prefix. Health
      * checks never need any. May be NULL. */
     const char *open_paths;
-    bool (*ready)(void *userdata, struct error **why); /* /readyz; NULL: ready once started */
+    bool (*ready)(void *userdata, struct error **why);   /* /readyz; NULL: ready once started */
+    bool (*healthy)(void *userdata, struct error **why); /* /healthz and /livez; NULL: always */
     void *userdata;
     struct component_page page;
     bool has_zpages; /* /flagz and /statusz, protected like /metrics */
