@@ -16,13 +16,20 @@ struct rates;
 struct driver_stats;
 struct credential_providers;
 
+#define NO_NAMESPACE "" /* the owner of jobs for pods that the API does not have */
+
 struct kubelet {
     /* --- settled at start --- */
     char *node_name, *node_ip, *root_dir;
     struct kubelet_api api;
     struct cri cri;
     char *runtime_name; /* "containerd"; NULL: not asked yet */
-    struct pool *pool;
+    struct pool *pool;  /* timers and the node's own jobs */
+    struct pool *waits; /* what starts or follows a probe, hook or stop; it must not block */
+    /* Each kind of waiting for pods has its own threads, and each namespace a share of them. */
+    struct pool *workers; /* syncs, which wait for the runtime and for volumes */
+    struct pool *reports; /* statuses, which wait for the API */
+    struct pool *pulls;   /* these wait for registries */
     struct object_cache *objects;
     struct policy_gate *policy_gate; /* NULL: pods do not wait for NetworkPolicies */
     struct cgroups *cgroups;
@@ -33,7 +40,6 @@ struct kubelet {
     struct dra_drivers *dra_drivers;
     struct device_plugins *device_plugins; /* these two may be NULL */
     struct allocations *allocations;
-    struct pool *pulls; /* limits how many images are pulled at once; NULL: no limit */
     struct bundled_images *bundled_images; /* NULL: none */
     const char *sandbox_image;             /* NULL: not known */
     int64_t allocatable_cpu_milli, allocatable_memory, allocatable_ephemeral;
@@ -58,6 +64,7 @@ struct kubelet {
     size_t pod_count;
     atomic_bool stopping;
     atomic_bool shutting_down; /* the node goes off: no pod starts, and it is not ready */
+    atomic_uint listings;      /* counts the periodic listings that the runtime has answered */
     atomic_uint pressure;      /* what the node is under: PRESSURE_ bits */
     atomic_bool strict_groups; /* the runtime knows the policy of supplemental groups */
 

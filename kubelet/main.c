@@ -59,6 +59,7 @@
 #include "kubelet/server/tunnels.h"
 #include <ctype.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -348,8 +349,12 @@ static void container_changed(void *userdata, const char *id, bool ended)
 static void relist(void *arg)
 {
     struct kubelet *k = arg;
-    if (!atomic_load(&k->stopping))
-        pods_relist(k, knows_all_pods());
+    if (atomic_load(&k->stopping))
+        return;
+    /* Pods with huge annotations can make the full listing too large, while syncs still work. */
+    cleanup_runtime_containers struct runtime_containers none = {0};
+    if (pods_relist(k, knows_all_pods()) || cri_list_containers(&k->cri, "none", &none, NULL))
+        k->listings++;
 }
 
 static void events_lost(void *userdata)
@@ -373,7 +378,7 @@ static void relist_again(void *arg)
     /* Most garbage is of pods that went while no kubelet ran: each round at first. */
     if (knows_all_pods() && !atomic_load(&k->stopping) &&
         (++rounds < GARBAGE_EVERY || rounds % GARBAGE_EVERY == 0))
-        pool_run(k->pool, collect_garbage, k);
+        pool_run_for(k->workers, NO_NAMESPACE, collect_garbage, k);
     relist(k);
     if (!atomic_load(&k->stopping))
         pool_run_after(k->pool, RELIST_MS, relist_again, k);
@@ -715,6 +720,19 @@ static bool try_pod(struct kubelet *k, struct error **err)
     return trial_pod_run(&k->cri, parent, err);
 }
 
+static void create_pools(struct kubelet *k)
+{
+    enum { THREADS = 256, SHARE = 32, PODS_MIN = 110, PODS_MAX = 4096 };
+    k->pool = pool_new(THREADS);
+    k->waits = pool_new_shared(2, 2);
+    /* Every pod that the node admits can have a worker, so one that waits for a volume delays no other. */
+    unsigned pods_max = (unsigned)MIN(MAX(flags.max_pods, PODS_MIN), PODS_MAX);
+    k->workers = pool_new_shared(2 * pods_max + SHARE, pods_max);
+    k->reports = pool_new_shared(THREADS / 2, SHARE);
+    unsigned pulls_max = flags.serialize_pulls ? 1 : (unsigned)flags.max_parallel_pulls;
+    k->pulls = pulls_max ? pool_new_shared(pulls_max, pulls_max) : pool_new_shared(THREADS, SHARE);
+}
+
 static bool run_kubelet(struct error **err)
 {
     static struct kubelet k; /* lives as long as the process: jobs may still point to it at the end */
@@ -766,9 +784,7 @@ static bool run_kubelet(struct error **err)
         return false;
     pthread_mutex_init(&k.lock, NULL);
     pthread_mutex_init(&k.runtime_lock, NULL);
-    k.pool = pool_new(256);
-    if (flags.serialize_pulls || flags.max_parallel_pulls)
-        k.pulls = pool_new(flags.serialize_pulls ? 1 : (unsigned)flags.max_parallel_pulls);
+    create_pools(&k);
     k.bundled_images = bundled_images_new(flags.bundled_images, NULL);
     k.sandbox_image = flags.pause_image;
     k.pull_records = pull_records_load(k.root_dir, &flags.pull_policy, &k.cri);
@@ -794,6 +810,8 @@ static bool run_kubelet(struct error **err)
                               csi_driver_registered});
     struct rpc_client *runtime = rpc_client_new(flags.runtime);
     k.cri = cri_over_rpc(runtime, flags.runtime_timeout_ms);
+    if (!rpc_client_start_thread(runtime, err))
+        return false;
 
     struct node_config node = {
         .labels = flags.labels,

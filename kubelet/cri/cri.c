@@ -47,6 +47,11 @@ struct cri cri_over_rpc(struct rpc_client *client, int64_t timeout_ms)
     return (struct cri){rpc_call, client, timeout_ms};
 }
 
+struct rpc_client *cri_rpc_client(const struct cri *c)
+{
+    return c->call == rpc_call ? c->userdata : NULL;
+}
+
 static void *call_runtime(const struct cri *c, const char *method, const void *request,
                           const ProtobufCMessageDescriptor *answer_type, int64_t timeout_ms,
                           struct error **err)
@@ -554,10 +559,18 @@ bool cri_create_container(const struct cri *c, const char *sandbox_id, cri_conta
     return true;
 }
 
+void cri_read_exec_response(const Runtime__V1__ExecSyncResponse *answer, struct buf *output, int *exit_code)
+{
+    enum { MAX_OUTPUT = 16 * 1024 };
+    const ProtobufCBinaryData *parts[] = {&answer->stdout, &answer->stderr};
+    for (size_t i = 0; i < 2; i++)
+        buf_add(output, parts[i]->data, parts[i]->len > MAX_OUTPUT ? MAX_OUTPUT : parts[i]->len);
+    *exit_code = answer->exit_code;
+}
+
 bool cri_exec_sync(const struct cri *c, const char *id, const char *const *argv, size_t argc, int64_t timeout_seconds,
                    struct buf *output, int *exit_code, struct error **err)
 {
-    enum { MAX_OUTPUT = 16 * 1024 };
     Runtime__V1__ExecSyncRequest request = RUNTIME__V1__EXEC_SYNC_REQUEST__INIT;
     request.container_id = (char *)id;
     request.cmd = (char **)argv;
@@ -567,13 +580,9 @@ bool cri_exec_sync(const struct cri *c, const char *id, const char *const *argv,
     int64_t timeout_ms = timeout_seconds ? timeout_seconds * 1000 + 10000 : 0;
     cleanup_answer Runtime__V1__ExecSyncResponse *answer = call_runtime(
         c, "RuntimeService/ExecSync", &request, DESCRIPTOR(exec_sync), timeout_ms, err);
-    if (!answer)
-        return false;
-    const ProtobufCBinaryData *parts[] = {&answer->stdout, &answer->stderr};
-    for (size_t i = 0; i < 2; i++)
-        buf_add(output, parts[i]->data, parts[i]->len > MAX_OUTPUT ? MAX_OUTPUT : parts[i]->len);
-    *exit_code = answer->exit_code;
-    return true;
+    if (answer)
+        cri_read_exec_response(answer, output, exit_code);
+    return answer != NULL;
 }
 
 static Runtime__V1__ImageStatusResponse *image_status(const struct cri *c, const char *image, bool verbose,

@@ -25,6 +25,8 @@ struct cri {
 /* Over gRPC. Never freed before the process ends. */
 struct rpc_client;
 struct cri cri_over_rpc(struct rpc_client *client, int64_t timeout_ms);
+/* The client that was given to cri_over_rpc(), or NULL for another implementation. */
+struct rpc_client *cri_rpc_client(const struct cri *c);
 
 /* A method's short form "RuntimeService/Version" is sent as "/runtime.v1.RuntimeService/Version".
  * One that begins with a slash is of containerd's own API, and about what CRI has there. */
@@ -77,6 +79,7 @@ bool cri_remove_sandbox(const struct cri *c, const char *id, struct error **err)
 bool cri_create_container(const struct cri *c, const char *sandbox_id, cri_container_config *config,
                           cri_sandbox_config *sandbox_config, char **id, struct error **err);
 bool cri_start_container(const struct cri *c, const char *id, struct error **err);
+/* Blocks, so it is only for short grace periods; see long_call.h. */
 bool cri_stop_container(const struct cri *c, const char *id, int64_t grace_seconds,
                         struct error **err);
 /* When a kubelet dies during StartContainer, containerd may run the container's task and yet tell
@@ -89,6 +92,9 @@ bool cri_update_resources(const struct cri *c, const char *id, cri_resources *re
 /* Output (stdout, then stderr) is appended, at most some 16 KB of it. A timeout is error 504. */
 bool cri_exec_sync(const struct cri *c, const char *id, const char *const *argv, size_t argc,
                    int64_t timeout_seconds, struct buf *output, int *exit_code, struct error **err);
+/* The part of that which reads the response. */
+void cri_read_exec_response(const Runtime__V1__ExecSyncResponse *answer, struct buf *output,
+                            int *exit_code);
 
 /* Streams: *url (caller frees) is where the runtime's own server waits for the client, for a short
  * while. */

@@ -180,7 +180,7 @@ static void pull_image(void *arg)
     pthread_mutex_lock(&p->lock);
     struct image_state *s = state_of(p, &(struct user){j->container, j->volume}, &path);
     if (s) {
-        s->pulling = false;
+        s->pulling = NULL;
         s->stalls = ref ? 0 : s->stalls + error_is(failure, PULL_STALLED);
         set_found(s, ref);
         if (failure && !j->repairs) { /* a repair may have worked without the registry, and has its own back-off */
@@ -200,6 +200,26 @@ static void pull_image(void *arg)
     free(j->image);
     free(j->shown);
     free(j);
+}
+
+/* A pull that waits behind stalled ones of its namespace would keep the pod in memory. */
+static void dequeue_pull(struct pod *p, struct pull *j)
+{
+    if (j && pool_cancel_waiting(p->kubelet->pulls, p->namespace, pull_image, j))
+        pool_run_for(p->kubelet->workers, p->namespace, pull_image, j);
+}
+
+bool pod_cancel_pulls(struct pod *p)
+{
+    bool had_pull = false;
+    atomic_store(&p->cancel_pulls, true);
+    for (size_t i = 0; i < p->state_count; i++) {
+        had_pull = had_pull || p->states[i].image.pulling;
+        dequeue_pull(p, p->states[i].image.pulling);
+    }
+    for (size_t i = 0; i < p->image_volume_count; i++)
+        dequeue_pull(p, p->image_volumes[i].image.pulling);
+    return had_pull;
 }
 
 static void image_fails(struct pod *p, const struct kube_object *o, struct image_state *s, const char *path,
@@ -317,9 +337,9 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
     pthread_mutex_lock(&p->lock);
     j->stalls = s->stalls;
     s->needs_repair = false;
-    s->pulling = true;
+    s->pulling = j;
     pthread_mutex_unlock(&p->lock);
-    pool_run(p->kubelet->pulls && !bundled ? p->kubelet->pulls : p->kubelet->pool, pull_image, j);
+    pool_run_for(bundled ? p->kubelet->workers : p->kubelet->pulls, p->namespace, pull_image, j);
     return false;
 }
 

@@ -237,6 +237,7 @@ void pods_forget(struct pod *p)
     k->pod_count -= found;
     pthread_mutex_unlock(&k->lock);
     if (found) {
+        pod_cancel_wake(p);
         pod_changes_announce();
         volume_tokens_forget(p->uid);
         pod_unref(p);
@@ -370,7 +371,7 @@ static void count_running(const struct runtime_sandboxes *sandboxes, const struc
     kubelet_metrics_running(pods, states[CONTAINER_RUNNING], states[CONTAINER_CREATED], states[CONTAINER_EXITED]);
 }
 
-void pods_relist(struct kubelet *k, bool collect)
+bool pods_relist(struct kubelet *k, bool collect)
 {
     cleanup_runtime_sandboxes struct runtime_sandboxes sandboxes = {0};
     cleanup_runtime_containers struct runtime_containers containers = {0};
@@ -378,7 +379,7 @@ void pods_relist(struct kubelet *k, bool collect)
     bool listed = cri_list_sandboxes(&k->cri, NULL, &sandboxes, NULL) && cri_list_containers(&k->cri, NULL, &containers, NULL);
     kubelet_metrics_relist(began_us);
     if (!listed)
-        return;
+        return false;
     char **changed = changes(&sandboxes, &containers);
     count_running(&sandboxes, &containers);
     for (size_t i = 0; changed[i]; i++) {
@@ -397,6 +398,7 @@ void pods_relist(struct kubelet *k, bool collect)
         if (!p && first)
             orphan_end(k, uid);
     }
+    return true;
 }
 
 void pods_container_changed(struct kubelet *k, const char *id, bool ended)

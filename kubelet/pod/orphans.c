@@ -76,7 +76,7 @@ static void start_job(struct kubelet *k, const char *uid, struct pod *successor)
 {
     struct orphan *orphan = mem_alloc(sizeof *orphan);
     *orphan = (struct orphan){k, mem_strdup(uid), successor};
-    pool_run(k->pool, end_orphan, orphan);
+    pool_run_for(k->workers, NO_NAMESPACE, end_orphan, orphan);
 }
 
 void orphan_end(struct kubelet *k, const char *uid)

@@ -2,6 +2,7 @@
  * worker is a pool job, not a thread: wake-ups coalesce, and any number of them during a sync cause
  * one more. Each queued job and each timer holds a reference to the pod. */
 #include "kubelet/pod/pod.h"
+#include "kubelet/pod/wait.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -40,6 +41,7 @@ struct pod *pod_new(struct kubelet *k, struct kube_object *object)
     p->kubelet = k;
     p->uid = mem_strdup(object->uid);
     p->key = mem_strdup(object->key);
+    p->namespace = mem_strndup(object->key, strcspn(object->key, "/"));
     p->object = kube_object_ref(object);
     char now[TIME_TEXT_MAX];
     p->seen = mem_strdup(time_format_micro(time_now_micros(), now));
@@ -102,6 +104,7 @@ void pod_unref(struct pod *p)
     free(p->seen);
     free(p->uid);
     free(p->key);
+    free(p->namespace);
     pthread_mutex_destroy(&p->lock);
     free(p);
 }
@@ -123,6 +126,7 @@ static void run_pod_worker(void *arg)
     struct step *step = pod_step_begin(p);
     pod_sync(p);
     step_end(step);
+    pod_cancel_ended_waits(p);
     pthread_mutex_lock(&p->lock);
     p->running = false;
     bool again = p->again;
@@ -144,7 +148,7 @@ void pod_wake(struct pod *p)
         run = p->queued = true;
     pthread_mutex_unlock(&p->lock);
     if (run)
-        pool_run(p->kubelet->pool, run_pod_worker, pod_ref(p));
+        pool_run_for(p->kubelet->workers, p->namespace, run_pod_worker, pod_ref(p));
 }
 
 static void timer_fired(void *arg)
@@ -157,16 +161,31 @@ static void timer_fired(void *arg)
     pod_wake(p);
 }
 
+/* With the lock held. The caller has another reference. */
+static void cancel_timer(struct pod *p)
+{
+    if (p->timer_at && pool_cancel_timer(p->kubelet->pool, timer_fired, p))
+        pod_unref(p);
+    p->timer_at = 0;
+}
+
 void pod_wake_after(struct pod *p, int64_t delay_ms)
 {
     int64_t at = time_monotonic_ms() + (delay_ms > 0 ? delay_ms : 0);
     pthread_mutex_lock(&p->lock);
-    bool set = !p->timer_at || at < p->timer_at;
-    if (set)
+    if (!p->timer_at || at < p->timer_at) {
+        cancel_timer(p);
         p->timer_at = at;
-    pthread_mutex_unlock(&p->lock);
-    if (set)
         pool_run_after(p->kubelet->pool, delay_ms, timer_fired, pod_ref(p));
+    }
+    pthread_mutex_unlock(&p->lock);
+}
+
+void pod_cancel_wake(struct pod *p)
+{
+    pthread_mutex_lock(&p->lock);
+    cancel_timer(p);
+    pthread_mutex_unlock(&p->lock);
 }
 
 /* --- questions --- */

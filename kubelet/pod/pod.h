@@ -1,7 +1,7 @@
 /* A pod on this node and its worker. A pod is synced by one thread at a time, whenever something
  * about it changed: its object, one of its containers, a probe's result, a timer. A sync only makes
- * short calls; what takes long (pulling an image, stopping a container, a hook) runs as a job of
- * its own that asks for a sync when it is done. */
+ * short calls; what takes long (pulling an image, stopping a container, a hook) runs beside it
+ * (wait.h) and asks for a sync when it is done. */
 #pragma once
 #include <pthread.h>
 #include <stdatomic.h>
@@ -13,12 +13,12 @@
 
 /* An image that a container or a volume needs. */
 struct image_state {
-    bool pulling;
-    char *name;        /* as in the spec, of the image that the other members are about */
-    char *ref;         /* what was found or pulled; NULL: look */
-    char *pull_error;  /* of the last pull */
-    int64_t failed_ms; /* wall clock */
-    bool backoff_told; /* the event was written */
+    struct pull *pulling; /* the job, or NULL */
+    char *name;           /* as in the spec, of the image that the other members are about */
+    char *ref;            /* what was found or pulled; NULL: look */
+    char *pull_error;     /* of the last pull */
+    int64_t failed_ms;    /* wall clock */
+    bool backoff_told;    /* the event was written */
     struct backoff backoff;
     unsigned stalls;   /* pulls in a row that made no progress */
     bool needs_repair; /* the runtime lists it, but could not use it */
@@ -66,7 +66,8 @@ struct pod {
     atomic_int refs;
     struct kubelet *kubelet;
     char *uid, *key; /* key: "namespace/name" */
-    bool is_static;  /* of a file on this node: static.h */
+    char *namespace;
+    bool is_static; /* of a file on this node: static.h */
 
     pthread_mutex_t lock;       /* guards all below */
     struct kube_object *object; /* the newest known */
@@ -79,7 +80,8 @@ struct pod {
     struct span_causes *cause; /* of its steps: steps.c */
     int64_t cause_generation;
     bool cause_is_new;
-    int64_t timer_at; /* monotonic ms of the earliest wake-up under way; 0: none */
+    int64_t timer_at;       /* monotonic ms of the earliest wake-up under way; 0: none */
+    struct pod_wait *waits; /* wait.h */
 
     struct runtime_sandboxes sandboxes;   /* newest first; written by the worker only */
     struct runtime_containers containers; /* newest first; written by the worker only */
@@ -145,6 +147,8 @@ void pod_cleanup(struct pod **p);
 /* --- the worker --- */
 void pod_wake(struct pod *p);
 void pod_wake_after(struct pod *p, int64_t delay_ms);
+/* Removes the timer of pod_wake_after(), which would keep a pod that is gone in memory. */
+void pod_cancel_wake(struct pod *p);
 void pod_sync(struct pod *p); /* one pass; called by the worker, and by tests */
 
 /* --- pieces of a sync, in their own files; called by the worker without the lock --- */
@@ -182,14 +186,13 @@ bool pod_volume_image(struct pod *p, const struct kube_object *o, const cJSON *v
 /* Once it is here; if that fails it is looked for anew. */
 bool pod_mount_image(struct pod *p, const struct kube_object *o, const cJSON *volume,
                      struct error **err); /* image.c */
+/* Ends the pulls that run or wait, and returns whether a container had one. With the lock held. */
+bool pod_cancel_pulls(struct pod *p); /* image.c */
 void image_state_clear(struct image_state *s);
 /* The same after a failed attempt to use the image. If the error blames the image, the next attempt
  * repairs it and pulls it again. With the lock held. */
 void image_state_fail(struct image_state *s, const struct error *failure);
 void pod_arm_probes(struct pod *p, const struct kube_object *o); /* pod/prober.c */
-/* Runs a lifecycle handler; false with what went wrong. */
-bool pod_run_hook(struct pod *p, const cJSON *pod, const cJSON *container, const char *container_id,
-                  const cJSON *handler, int64_t timeout_ms, struct error **err); /* hook.c */
 
 /* Ends the pod as Failed for a reason of the node's own; false if it ends already. Any thread. */
 bool pod_end_by_kubelet(struct pod *p, const char *reason, const char *message,
@@ -231,8 +234,8 @@ void pods_free_list(struct pod **list);
 /* Another pod of its name that has not ended yet: a reference or NULL. */
 struct pod *pods_predecessor(struct pod *p);
 /* Compares what runs with what was known and wakes pods that changed. collect: also ends what no
- * pod of the API owns. */
-void pods_relist(struct kubelet *k, bool collect);
+ * pod of the API owns. Returns whether the runtime has answered. */
+bool pods_relist(struct kubelet *k, bool collect);
 /* A container or sandbox changed: its pod is woken. */
 void pods_container_changed(struct kubelet *k, const char *id, bool ended);
 void pods_collect_garbage(

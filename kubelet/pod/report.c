@@ -19,12 +19,18 @@
 
 static void send_pod_status(void *arg);
 
+static void queue_report(void *pod)
+{
+    struct pod *p = pod;
+    pool_run_for(p->kubelet->reports, p->namespace, send_pod_status, p);
+}
+
 static void send_later(struct pod *p, int64_t delay_ms)
 {
     if (delay_ms)
-        pool_run_after(p->kubelet->pool, delay_ms, send_pod_status, pod_ref(p));
+        pool_run_after(p->kubelet->pool, delay_ms, queue_report, pod_ref(p));
     else
-        pool_run(p->kubelet->pool, send_pod_status, pod_ref(p));
+        queue_report(pod_ref(p));
 }
 
 static void schedule(struct pod *p)

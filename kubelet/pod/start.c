@@ -1,6 +1,6 @@
 /* Starts one container, on its pod's worker: images, environment, mounts, devices, then CRI's
  * create and start. A step that fails sets the container's waiting reason and leaves the retry to a
- * later sync. The postStart hook runs as a pool job. */
+ * later sync. The postStart hook runs beside the syncs (wait.h). */
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -16,6 +16,7 @@
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/runtime_handler.h"
 #include "kubelet/pod/user_namespace.h"
+#include "kubelet/pod/wait.h"
 #include "kubelet/dra/claims.h"
 #include "kubelet/dra/cdi.h"
 #include "kubelet/devices/allocations.h"
@@ -270,13 +271,11 @@ struct post_start {
     char *container, *id;
 };
 
-static void run_post_start(void *arg)
+static void end_post_start(void *arg, const struct wait_outcome *outcome)
 {
     struct post_start *j = arg;
     struct pod *p = j->pod;
-    const cJSON *spec = pod_find_container(j->object->json, j->container, NULL);
-    cleanup_error struct error *failure = NULL;
-    bool ok = pod_run_hook(p, j->object->json, spec, j->id, json_path(spec, "lifecycle.postStart"), 0, &failure);
+    bool ok = !hook_has_failed(outcome);
     pthread_mutex_lock(&p->lock);
     struct pod_container_state *s = pod_state(p, j->container);
     cleanup_free char *path = NULL;
@@ -306,7 +305,8 @@ static void begin_post_start(struct pod *p, const struct kube_object *o, const c
     j->object = kube_object_ref((struct kube_object *)o);
     j->container = mem_strdup(container);
     j->id = mem_strdup(id);
-    pool_run(p->kubelet->pool, run_post_start, j);
+    const cJSON *spec = pod_find_container(o->json, container, NULL);
+    pod_wait_hook((struct waiter){p, j->id, end_post_start, j}, spec, json_path(spec, "lifecycle.postStart"), 0);
 }
 
 /* --- */

@@ -1,4 +1,4 @@
-/* Terminates containers and pods. Each stop is a pool job: preStop, then StopContainer with the
+/* Terminates containers and pods. Each stop is two waits (wait.h): preStop, then StopContainer with the
  * rest of the grace period; sidecars go last. When nothing runs, the sandbox, devices, volumes and
  * cgroup are released; dead containers and logs stay until the pod is deleted.
  * https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination */
@@ -12,6 +12,8 @@
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/static.h"
+#include "kubelet/pod/wait.h"
+#include "kubelet/seconds.h"
 #include "kubelet/dra/claims.h"
 #include <string.h>
 #include <unistd.h>
@@ -22,63 +24,41 @@
 struct stop {
     struct pod *pod;
     struct kube_object *object;
-    char *container, *id, *message;
-    int64_t grace;
+    char *container, *id, *message, *field_path;
+    int64_t grace, began_us;
+    struct step *step; /* current on no thread during a wait */
     bool hook;    /* preStop first */
     bool prepare; /* no more than the hook: it is stopped when its turn comes */
 };
 
 static void stop_free(struct stop *j)
 {
+    step_end(j->step);
     pod_unref(j->pod);
     kube_object_unref(j->object);
     free(j->container);
     free(j->id);
     free(j->message);
+    free(j->field_path);
     free(j);
 }
 
-static void stop_container(void *arg)
+static void end_stop(void *arg, const struct wait_outcome *outcome)
 {
     struct stop *j = arg;
     struct pod *p = j->pod;
-    const cJSON *spec = pod_find_container(j->object->json, j->container, NULL);
-    const cJSON *handler = json_path(spec, "lifecycle.preStop");
-    int64_t grace = j->grace, began_us = time_monotonic_us();
-    cleanup_step struct step *step = pod_step_begin(p);
-    pthread_mutex_lock(&p->lock);
-    struct pod_container_state *s = pod_state(p, j->container);
-    cleanup_free char *path = s ? pod_field_path(s) : NULL;
-    pthread_mutex_unlock(&p->lock);
-    if (j->message)
-        kubelet_event(p->kubelet, j->object->json, path, "Normal", "Killing", "%s", j->message);
-    if (handler && j->hook && grace > 0) {
-        int64_t started = time_monotonic_ms();
-        cleanup_error struct error *failure = NULL;
-        if (!pod_run_hook(p, j->object->json, spec, j->id, handler, grace * 1000, &failure))
-            kubelet_event(p->kubelet, j->object->json, path, "Warning", "FailedPreStopHook", "PreStopHook failed");
-        grace -= (time_monotonic_ms() - started) / 1000;
-    }
-    if (j->prepare) {
-        pthread_mutex_lock(&p->lock);
-        s = pod_state(p, j->container);
-        if (s && s->prepared && strcmp(s->prepared, j->id) == 0)
-            s->preparing = false;
-        pthread_mutex_unlock(&p->lock);
-        pod_wake(p);
+    step_set_current(j->step);
+    if (outcome->is_cancelled && outcome->failure) { /* a shorter stop has replaced it, or the pod is gone */
         stop_free(j);
         return;
     }
-    if (grace < MINIMUM_GRACE)
-        grace = MINIMUM_GRACE;
-    cleanup_error struct error *failure = NULL;
-    bool ok = cri_stop_container(&p->kubelet->cri, j->id, grace, &failure);
-    step_phase("stop-container", j->container, began_us, ok || failure->code == 404 ? NULL : error_message(failure));
-    step_summarize("%s container %s", ok || failure->code == 404 ? "stopped" : "could not stop", j->container);
-    if (!ok && failure->code != 404)
-        log_warn("Could not stop a container", "pod", p->key, "container", j->container, "err", error_message(failure));
+    bool ok = !outcome->failure, is_gone = ok || outcome->failure->code == 404;
+    step_phase("stop-container", j->container, j->began_us, is_gone ? NULL : outcome->message);
+    step_summarize("%s container %s", is_gone ? "stopped" : "could not stop", j->container);
+    if (!is_gone)
+        log_warn("Could not stop a container", "pod", p->key, "container", j->container, "err", outcome->message);
     pthread_mutex_lock(&p->lock);
-    s = pod_state(p, j->container);
+    struct pod_container_state *s = pod_state(p, j->container);
     if (s && s->stopping && strcmp(s->stopping, j->id) == 0) {
         free(s->stopping);
         s->stopping = NULL;
@@ -88,11 +68,53 @@ static void stop_container(void *arg)
         }
     }
     pthread_mutex_unlock(&p->lock);
-    if (ok || (failure && failure->code == 404))
+    if (is_gone)
         pod_wake(p);
     else
         pod_wake_after(p, 1000);
     stop_free(j);
+}
+
+static void continue_after_hook(struct stop *j)
+{
+    struct pod *p = j->pod;
+    if (!j->prepare) {
+        pod_wait_stop((struct waiter){p, j->id, end_stop, j}, j->grace < MINIMUM_GRACE ? MINIMUM_GRACE : j->grace);
+        return;
+    }
+    pthread_mutex_lock(&p->lock);
+    struct pod_container_state *s = pod_state(p, j->container);
+    if (s && s->prepared && strcmp(s->prepared, j->id) == 0)
+        s->preparing = false;
+    pthread_mutex_unlock(&p->lock);
+    pod_wake(p);
+    stop_free(j);
+}
+
+static void end_pre_stop(void *arg, const struct wait_outcome *outcome)
+{
+    struct stop *j = arg;
+    if (hook_has_failed(outcome))
+        kubelet_event(j->pod->kubelet, j->object->json, j->field_path, "Warning", "FailedPreStopHook", "PreStopHook failed");
+    j->grace -= (time_monotonic_us() - j->began_us) / 1000000;
+    continue_after_hook(j);
+}
+
+static void stop_container(void *arg)
+{
+    struct stop *j = arg;
+    struct pod *p = j->pod;
+    const cJSON *spec = pod_find_container(j->object->json, j->container, NULL);
+    const cJSON *handler = json_path(spec, "lifecycle.preStop");
+    j->began_us = time_monotonic_us();
+    j->step = pod_step_begin(p);
+    if (j->message)
+        kubelet_event(p->kubelet, j->object->json, j->field_path, "Normal", "Killing", "%s", j->message);
+    step_set_current(NULL);
+    if (handler && j->hook && j->grace > 0)
+        pod_wait_hook((struct waiter){p, j->id, end_pre_stop, j}, spec, handler, j->grace);
+    else
+        continue_after_hook(j);
 }
 
 static struct stop *stop_new(struct pod *p, const struct pod_container_state *s, const char *id, int64_t grace_seconds)
@@ -102,7 +124,8 @@ static struct stop *stop_new(struct pod *p, const struct pod_container_state *s,
     j->object = kube_object_ref(p->object);
     j->container = mem_strdup(s->name);
     j->id = mem_strdup(id);
-    j->grace = grace_seconds;
+    j->field_path = pod_field_path(s);
+    j->grace = seconds_clamp(grace_seconds);
     return j;
 }
 
@@ -116,7 +139,7 @@ static void begin_pre_stop(struct pod *p, struct pod_container_state *s, const c
     free(s->prepared);
     s->prepared = mem_strdup(id);
     s->preparing = true;
-    pool_run(p->kubelet->pool, stop_container, j);
+    pool_run(p->kubelet->waits, stop_container, j);
 }
 
 void pod_kill_container(struct pod *p, struct pod_container_state *s, const char *id, int64_t grace_seconds,
@@ -132,8 +155,8 @@ void pod_kill_container(struct pod *p, struct pod_container_state *s, const char
         free(s->stopping);
         s->stopping = mem_strdup(id);
     }
-    s->stop_deadline_ms = time_monotonic_ms() + grace_seconds * 1000;
-    pool_run(p->kubelet->pool, stop_container, j);
+    s->stop_deadline_ms = time_monotonic_ms() + seconds_to_ms(grace_seconds);
+    pool_run(p->kubelet->waits, stop_container, j);
 }
 
 void pod_restart_container(struct pod *p, struct pod_container_state *s, const char *id, int64_t grace_seconds,
@@ -221,7 +244,7 @@ bool pod_empty_sandbox(struct pod *p, const struct kube_object *o)
     }
     int64_t now = time_monotonic_ms(), deadline = p->sandbox_deadline_ms;
     if (!deadline)
-        deadline = now + json_int(o->json, "spec.terminationGracePeriodSeconds", 30) * 1000;
+        deadline = now + seconds_to_ms(json_int(o->json, "spec.terminationGracePeriodSeconds", 30));
     bool running = stop_all(p, deadline) > 0;
     p->sandbox_deadline_ms = running ? deadline : 0;
     pthread_mutex_unlock(&p->lock);
@@ -280,9 +303,7 @@ void pod_sync_terminating(struct pod *p, const struct kube_object *o)
         grace = 1;
     bool cancels_pull = false, shortens = p->terminating && grace < p->grace_seconds;
     if (!p->terminating) {
-        for (size_t i = 0; i < p->state_count; i++)
-            cancels_pull = cancels_pull || p->states[i].image.pulling;
-        atomic_store(&p->cancel_pulls, true);
+        cancels_pull = pod_cancel_pulls(p);
         p->terminating = true;
         p->terminating_since_ms = now;
         p->grace_seconds = grace;
@@ -290,7 +311,7 @@ void pod_sync_terminating(struct pod *p, const struct kube_object *o)
         p->grace_seconds = grace;
         p->terminating_since_ms = now;
     }
-    int64_t deadline = p->terminating_since_ms + p->grace_seconds * 1000;
+    int64_t deadline = p->terminating_since_ms + seconds_to_ms(p->grace_seconds);
     size_t running = stop_all(p, deadline);
     bool done = p->resources_released, delete = asked || p->removed;
     pthread_mutex_unlock(&p->lock);

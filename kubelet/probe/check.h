@@ -1,4 +1,5 @@
-/* One look at a container: HTTP, TCP or a command, with Kubernetes' messages.
+/* One check of a container over the network: TCP, HTTP or gRPC, with Kubernetes' messages. One
+ * thread runs all checks, so a server that hangs costs only a socket.
  * https://kubernetes.io/docs/concepts/configuration/liveness-readiness-startup-probes/ */
 #pragma once
 #include <cjson/cJSON.h>
@@ -7,30 +8,27 @@
 #include "common/base/buf.h"
 #include "common/base/error.h"
 
-/* WARNING: a success that somebody should hear of. UNKNOWN: the look itself failed, which says
- * nothing of the container. */
+/* WARNING is a success that deserves an event. UNKNOWN means that the check itself failed, which
+ * says nothing about the container. */
 enum check_result { CHECK_SUCCESS, CHECK_WARNING, CHECK_FAILURE, CHECK_UNKNOWN };
 
-struct check_http {
-    char *url;
-    char *host;         /* "10.244.0.5:8080" */
-    struct buf headers; /* lines of http_add_header() */
-    bool any_status;    /* every response is a success, as for a hook */
-};
-/* From an HTTPGetAction; named ports are looked up in the container. */
-bool check_http_from_json(const cJSON *http, const cJSON *container, const char *pod_ip,
-                          struct check_http *out, struct error **err);
-void check_http_clear(struct check_http *c);
-/* message: the answer's body or what went wrong is appended. version: "1.36", for the User-Agent.
- */
-enum check_result check_http(const struct check_http *c, int64_t timeout_ms, const char *version,
-                             struct buf *message);
+struct check;
 
-enum check_result check_tcp(const char *host, int port, int64_t timeout_ms, struct buf *message);
+struct check *check_new_tcp(const char *host, int port);
+/* From an HTTPGetAction; fails if the container lacks the named port. `version` is for the
+ * User-Agent, such as "1.36". With any_status every response is a success, as for a hook. */
+struct check *check_new_http(const cJSON *action, const cJSON *container, const char *pod_ip,
+                             const char *version, bool any_status, struct error **err);
+struct check *check_new_grpc(const char *ip, int port, const char *service);
 
-struct check_argv {
-    const char **items; /* point into the JSON */
-    size_t count;
-};
-void check_argv_from_json(const cJSON *command, struct check_argv *out);
-void check_argv_clear(struct check_argv *a);
+/* Calls `done` once, on any thread, possibly before it returns; `done` must not block. timeout_ms
+ * 0: no limit. Lookups of host names count against the share of `namespace`. */
+void check_start(struct check *check, const char *namespace, int64_t timeout_ms,
+                 void (*done)(void *userdata), void *userdata);
+/* Makes a started check end soon as UNKNOWN, unless it has ended. */
+void check_cancel(struct check *check);
+/* After `done` was called. *message is the response's body or what went wrong, and lives as long
+ * as the check. */
+enum check_result check_result(const struct check *check, const char **message);
+/* Before the start, or after `done` was called. Accepts NULL. */
+void check_free(struct check *check);

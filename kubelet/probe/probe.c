@@ -1,17 +1,18 @@
 #include "kubelet/probe/probe.h"
 #include "common/json/json.h"
+#include "kubelet/seconds.h"
 
 static int64_t positive(const cJSON *probe, const char *field, int64_t otherwise)
 {
     int64_t v = json_int(probe, field, otherwise);
-    return v <= 0 ? otherwise : v > 1000000 ? 1000000 : v;
+    return v <= 0 ? otherwise : v > INT32_MAX ? INT32_MAX : v;
 }
 
 void probe_settings_from_json(const cJSON *probe, struct probe_settings *out)
 {
     int64_t delay = json_int(probe, "initialDelaySeconds", 0);
     *out = (struct probe_settings){
-        .initial_delay_ms = (delay < 0 ? 0 : delay > 1000000 ? 1000000 : delay) * 1000,
+        .initial_delay_ms = seconds_to_ms(delay),
         .period_ms = positive(probe, "periodSeconds", 10) * 1000,
         .timeout_ms = positive(probe, "timeoutSeconds", 1) * 1000,
         .success_threshold = (int)positive(probe, "successThreshold", 1),
@@ -24,7 +25,7 @@ bool probe_count(struct probe_run *r, const struct probe_settings *s, enum check
     if (result == CHECK_UNKNOWN)
         return false; /* keeps what was known */
     if (r->count && r->last == result) {
-        if (r->count < 1000000)
+        if (r->count < INT32_MAX)
             r->count++;
     } else {
         r->last = result;

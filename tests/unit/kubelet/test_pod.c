@@ -115,7 +115,7 @@ static void setup(void)
     k.root_dir = root;
     k.api = (struct kubelet_api){request, event, NULL};
     k.cri = (struct cri){fake_call, &runtime, 0};
-    k.pool = pool_new(16);
+    k.pool = k.waits = k.workers = k.reports = k.pulls = pool_new(16);
     k.objects = object_cache_new(&k.api);
     k.cgroups = cgroups_new(root, "/");
     k.translate = (struct translate_node){.cluster_dns = "", .cluster_domain = "cluster.local", .resolv_conf = ""};
@@ -161,7 +161,7 @@ static void restart_kubelet(void)
     pool_stop(k.pool);
     forget_all();
     pool_free(k.pool);
-    k.pool = pool_new(16);
+    k.pool = k.waits = k.workers = k.reports = k.pulls = pool_new(16);
     atomic_store(&k.stopping, false);
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "common/base/thread.h"
 #include "common/http/httpd.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -41,7 +42,7 @@ START_TEST(settings)
     probe_settings_from_json(odd, &s);
     ck_assert_int_eq(s.period_ms, 10000);
     ck_assert_int_eq(s.initial_delay_ms, 0);
-    ck_assert_int_eq(s.timeout_ms, 1000000000);
+    ck_assert_int_eq(s.timeout_ms, INT32_MAX * 1000LL);
 }
 END_TEST
 
@@ -89,18 +90,35 @@ static void answer(struct httpd_request *r, void *userdata)
     }
 }
 
-static enum check_result look(int port, const char *path, int timeout_ms, struct buf *message)
+static void post(void *semaphore)
+{
+    sem_post(semaphore);
+}
+
+/* Frees the check. */
+static enum check_result run(struct check *c, int64_t timeout_ms, struct buf *message)
+{
+    static sem_t done;
+    sem_init(&done, 0, 0);
+    check_start(c, "default", timeout_ms, post, &done);
+    sem_wait(&done);
+    const char *text;
+    enum check_result r = check_result(c, &text);
+    buf_adds(message, text);
+    check_free(c);
+    return r;
+}
+
+static enum check_result look(int port, const char *path, int64_t timeout_ms, struct buf *message)
 {
     cleanup_free char *text = mem_printf("{\"path\":\"%s\",\"port\":\"web\",\"httpHeaders\":[{\"name\":\"X-Extra\",\"value\":\"1\"},"
                                          "{\"name\":\"Bad\\r\\nName\",\"value\":\"x\"}]}", path);
     cleanup_free char *container_text = mem_printf("{\"ports\":[{\"name\":\"web\",\"containerPort\":%d}]}", port);
     cleanup_json cJSON *http = parse(text), *container = parse(container_text);
-    struct check_http c;
     struct error *err = NULL;
-    ck_assert_msg(check_http_from_json(http, container, "127.0.0.1", &c, &err), "%s", error_message(err));
-    enum check_result r = check_http(&c, timeout_ms, "1.36", message);
-    check_http_clear(&c);
-    return r;
+    struct check *c = check_new_http(http, container, "127.0.0.1", "1.36", false, &err);
+    ck_assert_msg(c, "%s", error_message(err));
+    return run(c, timeout_ms, message);
 }
 
 START_TEST(http)
@@ -114,7 +132,7 @@ START_TEST(http)
     ck_assert_int_eq(look(port, "/ok", 20000, &m), CHECK_SUCCESS);
     ck_assert_str_eq(buf_str(&m), "kube-probe/1.36|1|*/*");
     buf_clear(&m);
-    ck_assert_int_eq(look(port, "/redirect", 20000, &m), CHECK_SUCCESS);
+    ck_assert_int_eq(look(port, "/redirect", INT32_MAX * 1000LL, &m), CHECK_SUCCESS);
     buf_clear(&m);
     ck_assert_int_eq(look(port, "/away", 20000, &m), CHECK_WARNING); /* it answers; where to is not asked */
     ck_assert_ptr_nonnull(strstr(buf_str(&m), "Probe terminated redirects, Response body: "));
@@ -155,15 +173,103 @@ START_TEST(tcp_and_silence)
 {
     int fd, port = silent_port(&fd);
     struct buf m = {0};
-    ck_assert_int_eq(check_tcp("127.0.0.1", port, 20000, &m), CHECK_SUCCESS);
+    ck_assert_int_eq(run(check_new_tcp("127.0.0.1", port), 20000, &m), CHECK_SUCCESS);
+    ck_assert_int_eq(run(check_new_tcp("localhost", port), 20000, &m), CHECK_SUCCESS);
     ck_assert_int_eq(look(port, "/ok", 150, &m), CHECK_FAILURE);
     ck_assert_ptr_nonnull(strstr(buf_str(&m), "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"));
     close(fd);
     buf_clear(&m);
-    ck_assert_int_eq(check_tcp("127.0.0.1", port, 20000, &m), CHECK_FAILURE);
+    ck_assert_int_eq(run(check_new_tcp("127.0.0.1", port), 20000, &m), CHECK_FAILURE);
     cleanup_free char *refused = mem_printf("dial tcp 127.0.0.1:%d: connect: connection refused", port);
     ck_assert_str_eq(buf_str(&m), refused);
     buf_free(&m);
+}
+END_TEST
+
+#define BYTES(text) text, sizeof(text) - 1
+#define FRAME(length, type, flags, stream) "\0\0" length type flags "\0\0\0" stream
+#define SETTINGS FRAME("\0", "\4", "\0", "\0")
+#define HEADERS FRAME("\1", "\1", "\4", "\1") "\x88"
+#define STATUS(code) FRAME("\x0f", "\1", "\5", "\1") "\0\x0bgrpc-status\1" code
+#define HEALTH(value) FRAME("\7", "\0", "\0", "\1") "\0\0\0\0\2\x08" value
+
+/* What a server sends once, and what it then repeats until the client leaves. */
+static const struct script {
+    bool is_grpc;
+    const char *first;
+    size_t first_length;
+    const char *repeated;
+    size_t repeated_length;
+    int pause_us, timeout_ms;
+    enum check_result result;
+    const char *message;
+} scripts[] = {
+    {false, BYTES("HTTP/1.1 200 OK\r\n\r\n"), BYTES("endless"), 0, 0, CHECK_SUCCESS, "endless"},
+    {false, BYTES("HTTP/1.1 103 Early\r\nA: b\r\n\r\nHTTP/1.1 204 None\r\n\r\n"), BYTES(""), 1000, 0, CHECK_SUCCESS, ""},
+    {false, BYTES(""), BYTES("HTTP/1.1 100 Continue\r\n\r\n"), 0, 0, CHECK_FAILURE, "more than 1 MiB"},
+    {false, BYTES("HTTP/1.1 200 OK\r\n"), BYTES("Another: header\r\n"), 0, 0, CHECK_FAILURE, "malformed HTTP response"},
+    {false, BYTES("HTTP/1.1 200 OK\r\n\r\n"), BYTES("x"), 20000, 300, CHECK_FAILURE, "context deadline exceeded"},
+    {true, BYTES(SETTINGS HEADERS HEALTH("\1") STATUS("0")), BYTES(""), 1000, 0, CHECK_SUCCESS, ""},
+    {true, BYTES(SETTINGS HEADERS HEALTH("\2") STATUS("0")), BYTES(""), 1000, 0, CHECK_FAILURE, "\"NOT_SERVING\""},
+    {true, BYTES(SETTINGS HEADERS STATUS("5")), BYTES(""), 1000, 0, CHECK_FAILURE, "rpc error: code = NotFound"},
+    {true, BYTES(SETTINGS HEADERS), BYTES(FRAME("\7", "\0", "\0", "\1") "\0\x7fhuge."), 0, 0, CHECK_FAILURE, "error: health rpc failed"},
+    {true, BYTES(SETTINGS HEADERS), BYTES(""), 1000, 300, CHECK_FAILURE, "timeout: "},
+    {true, BYTES(""), BYTES(""), 1000, 300, CHECK_FAILURE, "timeout: failed to connect service"},
+};
+static const struct script *script;
+
+static void *play_script(void *listener)
+{
+    cleanup_close int fd = accept(*(int *)listener, NULL, NULL);
+    char request[4096];
+    ssize_t count = recv(fd, request, sizeof(request), 0);
+    send(fd, script->first, script->first_length, MSG_NOSIGNAL);
+    while (count && send(fd, script->repeated, script->repeated_length, MSG_NOSIGNAL) >= 0) {
+        count = recv(fd, request, sizeof(request), MSG_DONTWAIT);
+        if (script->pause_us)
+            usleep((unsigned)script->pause_us);
+    }
+    return NULL;
+}
+
+START_TEST(unusual_servers)
+{
+    script = &scripts[_i];
+    int fd, port = silent_port(&fd);
+    pthread_t server;
+    ck_assert(thread_start(&server, play_script, &fd));
+    cleanup_buf struct buf m = {0};
+    enum check_result r = script->is_grpc ? run(check_new_grpc("127.0.0.1", port, "app"), script->timeout_ms, &m)
+                                          : look(port, "/", script->timeout_ms, &m);
+    ck_assert_msg(r == script->result && strstr(buf_str(&m), script->message), "%d: %.300s", r, buf_str(&m));
+    shutdown(fd, SHUT_RDWR);
+    pthread_join(server, NULL);
+    close(fd);
+}
+END_TEST
+
+START_TEST(hung_checks_delay_no_other_and_can_be_cancelled)
+{
+    int silent, silent_number = silent_port(&silent), open, open_number = silent_port(&open);
+    struct check *checks[300];
+    static sem_t done;
+    sem_init(&done, 0, 0);
+    for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
+        checks[i] = check_new_grpc("127.0.0.1", silent_number, "");
+        check_start(checks[i], "default", 0, post, &done);
+    }
+    cleanup_buf struct buf m = {0};
+    ck_assert_int_eq(run(check_new_tcp("127.0.0.1", open_number), 0, &m), CHECK_SUCCESS);
+    ck_assert_int_eq(sem_trywait(&done), -1);
+    for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
+        check_cancel(checks[i]);
+        sem_wait(&done);
+        const char *text;
+        ck_assert_int_eq(check_result(checks[i], &text), CHECK_UNKNOWN);
+        check_free(checks[i]);
+    }
+    close(silent);
+    close(open);
 }
 END_TEST
 
@@ -190,6 +296,8 @@ int main(void)
     tcase_add_test(t, verdicts);
     tcase_add_test(t, http);
     tcase_add_test(t, tcp_and_silence);
+    tcase_add_loop_test(t, unusual_servers, 0, ARRAY_LEN(scripts));
+    tcase_add_test(t, hung_checks_delay_no_other_and_can_be_cancelled);
     tcase_add_test(t, ports);
     suite_add_tcase(s, t);
     return suite_run(s);
