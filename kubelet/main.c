@@ -677,6 +677,11 @@ static bool is_ready(void *userdata, struct error **why)
     return false;
 }
 
+static bool is_healthy(void *agent, struct error **why)
+{
+    return node_agent_healthy(agent, why);
+}
+
 /* For the watchdog: takes the lock that all work on pods needs. */
 static void probe_pods(void *kubelet)
 {
@@ -859,6 +864,7 @@ static bool run_kubelet(struct error **err)
         !component_serve(&(struct component_server_options){.bind_address = flags.healthz_address,
                                                             .port = (int)flags.healthz_port,
                                                             .ready = is_ready,
+                                                            .healthy = is_healthy,
                                                             .userdata = agent},
                          err))
         return false;

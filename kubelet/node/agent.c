@@ -19,6 +19,7 @@
 #include "kubelet/csi/csi.h"
 #include "kubelet/node/kernel_check.h"
 #include "kubelet/node/node.h"
+#include "kubelet/node/progress.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/devices/plugins.h"
 #include "kubelet/node/cni_watch.h"
@@ -41,6 +42,7 @@ struct node_agent {
     struct kube_object *node; /* the newest known; guarded by lock */
     bool node_is_from_watch;
     bool registered, runtime_answered;
+    const char *stall; /* why the kubelet cannot work on pods, or NULL; guarded by lock */
     atomic_bool cni_changed;
     /* the thread's own */
     cJSON *lease;
@@ -49,6 +51,7 @@ struct node_agent {
     char *cni_cidrs; /* what was configured last */
     char *registration_failure; /* what was logged last */
     struct kernel_check kernel;
+    struct progress progress;
     int lease_failures;
     bool started_told;
     int told_ready; /* what the last event said: -1 none, 0, 1 */
@@ -198,6 +201,22 @@ static bool ask_runtime(struct node_agent *a)
     return changed;
 }
 
+/* Returns whether the verdict has changed. Only this thread writes k->runtime_not_ready. */
+static bool check_progress(struct node_agent *a)
+{
+    const char *stall = progress_check(&a->progress, a->k, !a->k->runtime_not_ready, time_monotonic_ms());
+    if (stall == a->stall)
+        return false;
+    if (stall)
+        log_error("The node is not ready", "reason", stall);
+    else if (!a->k->runtime_not_ready)
+        log_info("The kubelet works on pods again");
+    pthread_mutex_lock(&a->lock);
+    a->stall = stall;
+    pthread_mutex_unlock(&a->lock);
+    return true;
+}
+
 /* --- registration --- */
 
 static void set_addresses(struct node_agent *a, const cJSON *old, cJSON *status)
@@ -220,8 +239,8 @@ static void set_addresses(struct node_agent *a, const cJSON *old, cJSON *status)
     cJSON_AddItemToArray(list, e);
 }
 
-/* The node goes off: it is not ready, whatever else holds. */
-static void tell_shutdown(cJSON *conditions, const cJSON *old)
+/* The node is not ready, whatever else holds. */
+static void set_not_ready(cJSON *conditions, const cJSON *old, const char *message)
 {
     char now[TIME_TEXT_MAX];
     time_format(time_now_seconds(), now);
@@ -231,7 +250,7 @@ static void tell_shutdown(cJSON *conditions, const cJSON *old)
     json_set_str(ready, "status", "False");
     json_set_str(ready, "lastTransitionTime", same ? json_str_or(was, "lastTransitionTime", now) : now);
     json_set_str(ready, "reason", "KubeletNotReady");
-    json_set_str(ready, "message", "node is shutting down");
+    json_set_str(ready, "message", message);
 }
 
 static cJSON *status_now(struct node_agent *a, const cJSON *old)
@@ -260,8 +279,9 @@ static cJSON *status_now(struct node_agent *a, const cJSON *old)
     json_set(status, "conditions",
              node_conditions(json_get(old, "conditions"), &pressure, k->runtime_not_ready, k->network_not_ready,
                              time_now_seconds()));
-    if (atomic_load(&k->shutting_down))
-        tell_shutdown(json_get(status, "conditions"), json_get(old, "conditions"));
+    const char *why_not = atomic_load(&k->shutting_down) ? "node is shutting down" : a->stall;
+    if (why_not)
+        set_not_ready(json_get(status, "conditions"), json_get(old, "conditions"), why_not);
     pthread_mutex_unlock(&k->runtime_lock);
     cJSON *volumes = volumes_in_use(&k->volumes, json_get(old, "volumesInUse"));
     if (cJSON_GetArraySize(volumes) || cJSON_GetArraySize(json_get(old, "volumesInUse")))
@@ -664,6 +684,8 @@ static void *agent_main(void *arg)
         if (now >= a->runtime_due) {
             if (ask_runtime(a))
                 a->status_due = 0;
+            if (check_progress(a))
+                a->status_due = 0;
             pthread_mutex_lock(&k->runtime_lock);
             bool pending = k->network_not_ready || k->runtime_not_ready;
             pthread_mutex_unlock(&k->runtime_lock);
@@ -792,9 +814,19 @@ bool node_agent_ready(struct node_agent *a, char **why_not)
     pthread_mutex_lock(&a->lock);
     const char *why = !a->runtime_answered ? "the container runtime does not answer"
                       : !a->registered     ? "the node is not registered"
-                                           : NULL;
+                                           : a->stall;
     pthread_mutex_unlock(&a->lock);
     if (why)
         *why_not = mem_strdup(why);
     return !why;
+}
+
+bool node_agent_healthy(struct node_agent *a, struct error **why)
+{
+    pthread_mutex_lock(&a->lock);
+    const char *stall = a->stall;
+    pthread_mutex_unlock(&a->lock);
+    if (stall)
+        error_setf(why, "%s", stall);
+    return !stall;
 }

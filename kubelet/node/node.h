@@ -60,3 +60,5 @@ struct kube_object *
 node_agent_object(struct node_agent *a); /* the Node: a reference; NULL: not known yet */
 /* The Node is known to the API and the runtime answers. */
 bool node_agent_ready(struct node_agent *a, char **why_not);
+/* Fails while the kubelet cannot work on pods (progress.h). Any thread. */
+bool node_agent_healthy(struct node_agent *a, struct error **why);

@@ -60,7 +60,7 @@ static void start_agent(struct kubelet_api api, struct cri cri)
                                .runtime_lock = PTHREAD_MUTEX_INITIALIZER};
     k.node_name = (char *)"n1";
     k.node_ip = (char *)"10.0.0.1";
-    k.pool = pool_new(1);
+    k.pool = k.workers = pool_new(1);
     k.api = api;
     k.cri = cri;
     sem_init(&started, 0, 0);
