@@ -729,7 +729,7 @@ static void create_pools(struct kubelet *k)
 {
     enum { THREADS = 256, SHARE = 32, PODS_MIN = 110, PODS_MAX = 4096 };
     k->pool = pool_new(THREADS);
-    k->waits = pool_new_shared(2, 2);
+    k->waits = pool_new_shared(6, 2); /* its jobs may wait for their pod's lock */
     /* Every pod that the node admits can have a worker, so one that waits for a volume delays no other. */
     unsigned pods_max = (unsigned)MIN(MAX(flags.max_pods, PODS_MIN), PODS_MAX);
     k->workers = pool_new_shared(2 * pods_max + SHARE, pods_max);

@@ -1,10 +1,10 @@
 #include "kubelet/cri/long_call.h"
 #include "common/base/mem.h"
+#include "common/base/saturate.h"
 #include "common/base/timefmt.h"
 #include "common/cri-client/rpc.h"
 #include "common/cri-client/rpc_message.h"
 #include "kubelet/metrics.h"
-#include "kubelet/seconds.h"
 
 static const char exec_method[] = "RuntimeService/ExecSync";
 static const char stop_method[] = "RuntimeService/StopContainer";
@@ -69,13 +69,13 @@ void cri_start_exec(const struct cri *cri, const char *id, const cJSON *command,
     Runtime__V1__ExecSyncRequest request = RUNTIME__V1__EXEC_SYNC_REQUEST__INIT;
     request.container_id = (char *)id;
     request.cmd = argv;
-    request.timeout = seconds_clamp(timeout_seconds);
+    request.timeout = saturate_seconds(timeout_seconds);
     const cJSON *word;
     cJSON_ArrayForEach (word, command)
         if (cJSON_IsString(word))
             argv[request.n_cmd++] = word->valuestring;
-    start(cri, exec_method, &request.base,
-          request.timeout ? seconds_to_ms(request.timeout) + MARGIN_MS : 0, call);
+    start(cri, exec_method, &request.base, request.timeout ? request.timeout * 1000 + MARGIN_MS : 0,
+          call);
 }
 
 void cri_start_stop(const struct cri *cri, const char *id, int64_t grace_seconds,
@@ -83,8 +83,9 @@ void cri_start_stop(const struct cri *cri, const char *id, int64_t grace_seconds
 {
     Runtime__V1__StopContainerRequest request = RUNTIME__V1__STOP_CONTAINER_REQUEST__INIT;
     request.container_id = (char *)id;
-    request.timeout = seconds_clamp(grace_seconds);
-    start(cri, stop_method, &request.base, cri->timeout_ms + seconds_to_ms(grace_seconds), call);
+    request.timeout = saturate_seconds(grace_seconds);
+    start(cri, stop_method, &request.base, cri->timeout_ms + saturate_seconds(grace_seconds) * 1000,
+          call);
 }
 
 void cri_long_call_cancel(struct cri_long_call *call)

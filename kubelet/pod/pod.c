@@ -2,7 +2,6 @@
  * worker is a pool job, not a thread: wake-ups coalesce, and any number of them during a sync cause
  * one more. Each queued job and each timer holds a reference to the pod. */
 #include "kubelet/pod/pod.h"
-#include "kubelet/pod/wait.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"

@@ -192,6 +192,8 @@ void image_state_clear(struct image_state *s);
 /* The same after a failed attempt to use the image. If the error blames the image, the next attempt
  * repairs it and pulls it again. With the lock held. */
 void image_state_fail(struct image_state *s, const struct error *failure);
+/* Cancels the waits of containers that have exited or are gone, after a sync. */
+void pod_cancel_ended_waits(struct pod *p);                      /* wait.c */
 void pod_arm_probes(struct pod *p, const struct kube_object *o); /* pod/prober.c */
 
 /* Ends the pod as Failed for a reason of the node's own; false if it ends already. Any thread. */

@@ -200,7 +200,7 @@ static void start_session(struct pod *p, struct pod_container_state *s, const cJ
                      x->settings.success_threshold == 1 && !json_get(probe, "exec");
     s->probing |= 1u << kind;
     x->settings.initial_delay_ms -= running_for_ms > 0 ? running_for_ms : 0;
-    pool_run(p->kubelet->waits, await_first_probe, x); /* without the pod's lock */
+    pool_run_for(p->kubelet->waits, p->namespace, await_first_probe, x); /* without the pod's lock */
 }
 
 void pod_arm_probes(struct pod *p, const struct kube_object *o)

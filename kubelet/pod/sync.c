@@ -5,6 +5,7 @@
 #include "common/base/backoff.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/saturate.h"
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
 #include "kubelet/metrics.h"
@@ -12,7 +13,6 @@
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/restart_all.h"
-#include "kubelet/seconds.h"
 #include <string.h>
 
 /* States for the containers that the spec names; of those that are known already, the old ones. */
@@ -51,7 +51,7 @@ static void check_deadline(struct pod *p, const struct kube_object *o)
         text = json_str(o->json, "status.startTime");
     if (limit <= 0 || !text || !time_parse(text, &started))
         return;
-    int64_t left_ms = seconds_to_ms(limit) - (time_now_micros() - started) / 1000;
+    int64_t left_ms = saturate_seconds(limit) * 1000 - (time_now_micros() - started) / 1000;
     if (left_ms > 0) {
         pod_wake_after(p, left_ms);
         return;

@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/saturate.h"
 #include "common/base/timefmt.h"
 #include "common/linux/remove_tree.h"
 #include "kubelet/files/log_directory.h"
@@ -13,7 +14,6 @@
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/static.h"
 #include "kubelet/pod/wait.h"
-#include "kubelet/seconds.h"
 #include "kubelet/dra/claims.h"
 #include <string.h>
 #include <unistd.h>
@@ -125,7 +125,7 @@ static struct stop *stop_new(struct pod *p, const struct pod_container_state *s,
     j->container = mem_strdup(s->name);
     j->id = mem_strdup(id);
     j->field_path = pod_field_path(s);
-    j->grace = seconds_clamp(grace_seconds);
+    j->grace = saturate_seconds(grace_seconds);
     return j;
 }
 
@@ -139,7 +139,7 @@ static void begin_pre_stop(struct pod *p, struct pod_container_state *s, const c
     free(s->prepared);
     s->prepared = mem_strdup(id);
     s->preparing = true;
-    pool_run(p->kubelet->waits, stop_container, j);
+    pool_run_for(p->kubelet->waits, p->namespace, stop_container, j);
 }
 
 void pod_kill_container(struct pod *p, struct pod_container_state *s, const char *id, int64_t grace_seconds,
@@ -155,8 +155,8 @@ void pod_kill_container(struct pod *p, struct pod_container_state *s, const char
         free(s->stopping);
         s->stopping = mem_strdup(id);
     }
-    s->stop_deadline_ms = time_monotonic_ms() + seconds_to_ms(grace_seconds);
-    pool_run(p->kubelet->waits, stop_container, j);
+    s->stop_deadline_ms = time_monotonic_ms() + saturate_seconds(grace_seconds) * 1000;
+    pool_run_for(p->kubelet->waits, p->namespace, stop_container, j);
 }
 
 void pod_restart_container(struct pod *p, struct pod_container_state *s, const char *id, int64_t grace_seconds,
@@ -244,7 +244,7 @@ bool pod_empty_sandbox(struct pod *p, const struct kube_object *o)
     }
     int64_t now = time_monotonic_ms(), deadline = p->sandbox_deadline_ms;
     if (!deadline)
-        deadline = now + seconds_to_ms(json_int(o->json, "spec.terminationGracePeriodSeconds", 30));
+        deadline = now + saturate_seconds(json_int(o->json, "spec.terminationGracePeriodSeconds", 30)) * 1000;
     bool running = stop_all(p, deadline) > 0;
     p->sandbox_deadline_ms = running ? deadline : 0;
     pthread_mutex_unlock(&p->lock);
@@ -311,7 +311,7 @@ void pod_sync_terminating(struct pod *p, const struct kube_object *o)
         p->grace_seconds = grace;
         p->terminating_since_ms = now;
     }
-    int64_t deadline = p->terminating_since_ms + seconds_to_ms(p->grace_seconds);
+    int64_t deadline = p->terminating_since_ms + saturate_seconds(p->grace_seconds) * 1000;
     size_t running = stop_all(p, deadline);
     bool done = p->resources_released, delete = asked || p->removed;
     pthread_mutex_unlock(&p->lock);

@@ -1,13 +1,14 @@
-/* A wait is started and cancelled under its pod's lock, and finish() takes that lock first. So a
- * wait that ends at once is never freed under the thread that starts it. */
+/* A wait is a timer, a check (probe/check.h) or a call to the runtime (cri/long_call.h), listed in
+ * its pod. It is started and cancelled under the pod's lock, and finish() takes that lock first.
+ * So a wait that ends at once is never freed under the thread that starts it. */
 #include "kubelet/pod/wait.h"
 #include "common/base/mem.h"
+#include "common/base/saturate.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/json/json.h"
 #include "common/pod/handlers.h"
 #include "kubelet/cri/long_call.h"
-#include "kubelet/seconds.h"
 
 enum wait_kind { WAIT_SLEEP, WAIT_CHECK, WAIT_EXEC, WAIT_STOP, WAIT_SHORTER_STOP };
 
@@ -54,7 +55,7 @@ static void finish(void *wait)
 static void finish_on_pool(void *wait)
 {
     const struct pod_wait *w = wait;
-    pool_run(w->waiter.pod->kubelet->waits, finish, wait);
+    pool_run_for(w->waiter.pod->kubelet->waits, w->waiter.pod->namespace, finish, wait);
 }
 
 static void cancel(struct pod_wait *w)
@@ -66,7 +67,7 @@ static void cancel(struct pod_wait *w)
         check_cancel(w->check);
     else if (w->kind != WAIT_SLEEP)
         cri_long_call_cancel(&w->call);
-    else if (pool_cancel_timer(w->waiter.pod->kubelet->waits, finish, w))
+    else if (pool_cancel_timer(w->waiter.pod->kubelet->waits, finish_on_pool, w))
         finish_on_pool(w);
 }
 
@@ -119,14 +120,14 @@ static void unlock_after_start(struct pod_wait *w)
 void pod_wait_sleep(struct waiter waiter, int64_t duration_ms)
 {
     struct pod_wait *w = lock_and_add(waiter, WAIT_SLEEP);
-    pool_run_after(waiter.pod->kubelet->waits, duration_ms, finish, w);
+    pool_run_after(waiter.pod->kubelet->waits, duration_ms, finish_on_pool, w);
     unlock_after_start(w);
 }
 
 void pod_wait_stop(struct waiter waiter, int64_t grace_seconds)
 {
     struct pod_wait *w = lock_and_add(waiter, WAIT_STOP);
-    w->kill_at_ms = time_monotonic_ms() + seconds_to_ms(grace_seconds);
+    w->kill_at_ms = time_monotonic_ms() + saturate_seconds(grace_seconds) * 1000;
     /* The first stop is kept, because only it makes containerd send SIGTERM. */
     for (struct pod_wait *earlier = w->next; earlier; earlier = earlier->next) {
         if (!same_text(earlier->waiter.container_id, waiter.container_id))
@@ -192,7 +193,8 @@ static void wait_for_check(struct waiter waiter, const cJSON *container, const c
     }
     struct pod_wait *w = lock_and_add(waiter, WAIT_CHECK);
     w->check = check;
-    check_start(check, waiter.pod->namespace, seconds_to_ms(timeout_seconds), finish_on_pool, w);
+    check_start(check, waiter.pod->namespace, saturate_seconds(timeout_seconds) * 1000,
+                finish_on_pool, w);
     unlock_after_start(w);
 }
 
@@ -200,9 +202,8 @@ static void wait_for_check(struct waiter waiter, const cJSON *container, const c
 static cJSON *expand_command(const cJSON *command, const cJSON *container)
 {
     cleanup_env struct env_list env = {0};
+    env_add_literals(&env, container);
     const cJSON *item;
-    cJSON_ArrayForEach (item, json_get(container, "env"))
-        env_set(&env, json_str_or(item, "name", ""), json_str_or(item, "value", ""));
     cJSON *words = cJSON_CreateArray();
     cJSON_ArrayForEach (item, command) {
         cleanup_free char *word =
@@ -237,7 +238,7 @@ void pod_wait_hook(struct waiter waiter, const cJSON *container, const cJSON *ha
     else if (json_get(handler, "httpGet"))
         wait_for_check(waiter, container, handler, true, timeout_seconds);
     else
-        pod_wait_sleep(waiter, seconds_to_ms(seconds));
+        pod_wait_sleep(waiter, saturate_seconds(seconds) * 1000);
 }
 
 bool hook_has_failed(const struct wait_outcome *outcome)

@@ -33,6 +33,3 @@ void pod_wait_hook(struct waiter waiter, const cJSON *container, const cJSON *ha
                    int64_t timeout_seconds);
 /* Has the hook failed, rather than succeeded or ended with its container? */
 bool hook_has_failed(const struct wait_outcome *outcome);
-
-/* Cancels the waits of containers that have exited or are gone. For the worker, after a sync. */
-void pod_cancel_ended_waits(struct pod *p);

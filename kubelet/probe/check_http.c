@@ -1,5 +1,6 @@
 /* An HTTP check. As in Kubernetes, a status from 200 to 399 is a success, and redirects are
- * followed on the same host only: one to another host succeeds with a warning. */
+ * followed on the same host only: one to another host succeeds with a warning. Each request
+ * has its own connection, and at most 10 KiB of a body are read. */
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>

@@ -1,6 +1,6 @@
 #include "kubelet/probe/probe.h"
 #include "common/json/json.h"
-#include "kubelet/seconds.h"
+#include "common/base/saturate.h"
 
 static int64_t positive(const cJSON *probe, const char *field, int64_t otherwise)
 {
@@ -12,7 +12,7 @@ void probe_settings_from_json(const cJSON *probe, struct probe_settings *out)
 {
     int64_t delay = json_int(probe, "initialDelaySeconds", 0);
     *out = (struct probe_settings){
-        .initial_delay_ms = seconds_to_ms(delay),
+        .initial_delay_ms = saturate_seconds(delay < 0 ? 0 : delay) * 1000,
         .period_ms = positive(probe, "periodSeconds", 10) * 1000,
         .timeout_ms = positive(probe, "timeoutSeconds", 1) * 1000,
         .success_threshold = (int)positive(probe, "successThreshold", 1),

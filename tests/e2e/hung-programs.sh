@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# Hooks, probes, stops and pulls that hang, with extremely long durations. They hold no thread of the kubelet,
+# Hooks, probes, stops and pulls that hang, with the longest durations that the API accepts. They hold no thread of the kubelet,
 # end with their containers, and do not delay the pods of another namespace.
 # suite: tier=full seconds=70 needs=cluster covers=kubelet/pod,kubelet/probe,kubelet/cri,kubelet/pool.c
 . "$(dirname "$0")/../tools/cluster.sh"
 HOST=worker-1
 INT32=2147483647 INT64=9223372036854775807
-GRACE=100000000000 # too many nanoseconds for containerd, but the deletionTimestamp is before the year 10000
 CONTAINERS=12 # per pod
 test_namespace e2e-hung-bystander
 OTHER=$NS
@@ -52,7 +51,7 @@ server="{name: server, image: $DEMO_IMAGE, command: [node, /server/server.js], v
     lifecycle: {postStart: {exec: {command: [node, -e,
         'const ask = () => require(\"net\").connect(8000, () => process.exit()).on(\"error\", () => setTimeout(ask, 100)); ask()']}}},
     readinessProbe: {httpGet: {port: 8443, scheme: HTTPS}, periodSeconds: 1, timeoutSeconds: $INT32}}"
-with_server="terminationGracePeriodSeconds: $GRACE, volumes: [{name: server, configMap: {name: server}}]"
+with_server="terminationGracePeriodSeconds: $INT64, volumes: [{name: server, configMap: {name: server}}]"
 connections() { on $HOST curl -sf --max-time 10 "http://$(bracketed "$(field "$1" '{.status.podIP}')"):8000/"; }
 has_connections() { output_matches "^$2\$" connections "$1"; }
 
@@ -67,7 +66,7 @@ hung_pod() { # name, the action of its liveness probes, that of its readiness pr
 sleeps='exec: {command: [sleep, "9999"]}'
 prerequisite "a pod with hung HTTP probes" hung_pod http 'httpGet: {port: 8080}' 'httpGet: {port: 8081}' 'httpGet: {port: 8080}'
 prerequisite "one with hung gRPC and HTTPS probes" hung_pod grpc 'grpc: {port: 8080}' 'httpGet: {port: 8080, scheme: HTTPS}' \
-    "sleep: {seconds: $GRACE}"
+    "sleep: {seconds: $INT64}"
 prerequisite "one with hung commands" hung_pod exec "$sleeps" "$sleeps" "$sleeps"
 for name in http grpc; do
     check "all probes of the pod $name are waiting" eventually 90 has_connections $name $((2 * CONTAINERS))
@@ -79,7 +78,7 @@ check "hung probes hold no threads" eventually 20 has_few_threads
 
 # --- a postStart hook holds back the next container, and ends with its own
 exits='until [ -e /tmp/exit ]; do sleep 0.2; done'
-for hook in "sleep: {seconds: $GRACE}" 'httpGet: {port: 8080}'; do
+for hook in "sleep: {seconds: $INT64}" 'httpGet: {port: 8080}'; do
     name=post-start-${hook%%[G:]*}
     pod "$name" "$with_server, restartPolicy: Never" \
         "$server, $(container first "lifecycle: {postStart: {$hook}}" "echo runs; $exits"), $(container second 'env: []')" |
@@ -95,7 +94,7 @@ done
 
 # --- stops
 fails='exec: {command: [test, "!", -e, /tmp/up]}, periodSeconds: 1, failureThreshold: 1'
-pod term "terminationGracePeriodSeconds: $GRACE" "$(container c "livenessProbe: {$fails, terminationGracePeriodSeconds: $INT64}" \
+pod term "terminationGracePeriodSeconds: $INT64" "$(container c "livenessProbe: {$fails, terminationGracePeriodSeconds: $INT64}" \
     'trap "echo TERM" TERM; touch /tmp/up; while :; do sleep 0.2; done')" | kn create -f - >/dev/null
 check "a container that fails its liveness probe gets SIGTERM" eventually 60 output_matches TERM kn logs term
 kn delete pods --all --wait=false >/dev/null
