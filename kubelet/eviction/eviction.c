@@ -127,8 +127,7 @@ static uint64_t pod_use(const struct pod_stats *p, enum eviction_signal s)
 
 static bool may_end(const struct pod_stats *p)
 {
-    return !pod_is_critical(p->object->json) && !pod_is_terminal(p->object->json) &&
-           !json_str(p->object->json, "metadata.deletionTimestamp");
+    return !pod_is_critical(p->object->json) && !pod_is_terminal(p->object->json);
 }
 
 static char *message_for(const struct pod_stats *p, const struct threshold *t,

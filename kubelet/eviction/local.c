@@ -130,7 +130,7 @@ static bool any_limits(struct kubelet *k)
     struct pod **list = pods_all(k);
     for (size_t i = 0; list[i] && !any; i++) {
         pthread_mutex_lock(&list[i]->lock);
-        any = !list[i]->terminating && eviction_has_local_limits(list[i]->object->json);
+        any = !list[i]->resources_released && eviction_has_local_limits(list[i]->object->json);
         pthread_mutex_unlock(&list[i]->lock);
     }
     pods_free_list(list);

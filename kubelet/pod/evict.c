@@ -1,6 +1,8 @@
 /* Pods that the kubelet itself ends: evicted under pressure, over a limit, or when the node shuts
  * down. */
 #include "common/base/mem.h"
+#include "common/base/saturate.h"
+#include "common/base/timefmt.h"
 #include "kubelet/pod/pod.h"
 #include "common/json/json.h"
 
@@ -17,6 +19,11 @@ bool pod_end_by_kubelet(struct pod *p, const char *reason, const char *message,
         p->end_message = mem_strdup(message);
         p->ended_by_kubelet = true;
         p->end_grace = grace_seconds;
+    } else if (p->terminating && !p->resources_released) { /* or a long grace period would protect it */
+        int64_t deadline_ms = time_monotonic_ms() + saturate_seconds(grace_seconds) * 1000;
+        can = deadline_ms < p->kill_deadline_ms;
+        if (can)
+            p->kill_deadline_ms = deadline_ms;
     }
     pthread_mutex_unlock(&p->lock);
     if (can)

@@ -104,7 +104,7 @@ struct pod {
     bool suspended;              /* they all have */
     bool terminating;
     atomic_bool cancel_pulls;
-    int64_t terminating_since_ms; /* monotonic */
+    int64_t kill_deadline_ms; /* monotonic: when the grace period of a terminating pod ends */
     int64_t grace_seconds;
     int64_t sandbox_deadline_ms; /* monotonic: for the containers of a broken sandbox to exit; 0:
                                     none */
@@ -196,7 +196,8 @@ void image_state_fail(struct image_state *s, const struct error *failure);
 void pod_cancel_ended_waits(struct pod *p);                      /* wait.c */
 void pod_arm_probes(struct pod *p, const struct kube_object *o); /* pod/prober.c */
 
-/* Ends the pod as Failed for a reason of the node's own; false if it ends already. Any thread. */
+/* Ends the pod as Failed for a reason of the node's own. A pod that is terminating only has its
+ * grace period shortened. False if it ends that soon anyway. Any thread. */
 bool pod_end_by_kubelet(struct pod *p, const char *reason, const char *message,
                         int64_t grace_seconds); /* evict.c */
 bool pod_evict(struct pod *p, const char *message,

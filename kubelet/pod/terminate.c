@@ -16,6 +16,7 @@
 #include "kubelet/pod/wait.h"
 #include "kubelet/dra/claims.h"
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include "kubelet/devices/allocations.h"
 
@@ -302,16 +303,17 @@ void pod_sync_terminating(struct pod *p, const struct kube_object *o)
     if (grace < 1 && (asked || p->removed))
         grace = 1;
     bool cancels_pull = false, shortens = p->terminating && grace < p->grace_seconds;
+    int64_t deadline = now + saturate_seconds(grace) * 1000;
     if (!p->terminating) {
         cancels_pull = pod_cancel_pulls(p);
         p->terminating = true;
-        p->terminating_since_ms = now;
+        p->kill_deadline_ms = deadline;
         p->grace_seconds = grace;
     } else if (shortens) { /* counted from now */
+        p->kill_deadline_ms = MIN(p->kill_deadline_ms, deadline);
         p->grace_seconds = grace;
-        p->terminating_since_ms = now;
     }
-    int64_t deadline = p->terminating_since_ms + saturate_seconds(p->grace_seconds) * 1000;
+    deadline = p->suspend_deadline_ms ? MIN(p->kill_deadline_ms, p->suspend_deadline_ms) : p->kill_deadline_ms;
     size_t running = stop_all(p, deadline);
     bool done = p->resources_released, delete = asked || p->removed;
     pthread_mutex_unlock(&p->lock);

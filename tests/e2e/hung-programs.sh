@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Hooks, probes, stops and pulls that hang, with the longest durations that the API accepts. They hold no thread of the kubelet,
 # end with their containers, and do not delay the pods of another namespace.
-# suite: tier=full seconds=70 needs=cluster covers=kubelet/pod,kubelet/probe,kubelet/cri,kubelet/pool.c
+# suite: tier=full seconds=50 needs=cluster covers=kubelet/pod,kubelet/probe,kubelet/cri,kubelet/pool.c
 . "$(dirname "$0")/../tools/cluster.sh"
 HOST=worker-1
 INT32=2147483647 INT64=9223372036854775807
@@ -100,6 +100,12 @@ check "a container that fails its liveness probe gets SIGTERM" eventually 60 out
 kn delete pods --all --wait=false >/dev/null
 check "hung preStop hooks and stops hold no threads" eventually 20 has_few_threads
 
+pod fills "terminationGracePeriodSeconds: $INT64, volumes: [{name: d, emptyDir: {sizeLimit: 1Mi}}]" \
+    "$(container c 'volumeMounts: [{name: d, mountPath: /d}]' \
+        'trap "dd if=/dev/zero of=/d/big bs=1M count=2" TERM; echo up; while :; do sleep 0.2; done')" | kn create -f - >/dev/null
+check "a pod that fills its volume on SIGTERM runs" eventually 60 output_matches up kn logs fills
+kn delete pod fills --wait=false >/dev/null
+
 # --- pulls
 on cp-1 sh -c 'echo $$ >"$0" && exec "$@"' "$work/registry.pid" \
     /usr/bin/python3 "$PWD/tests/e2e/stalling-registry.py" 5002 "$work/never" >"$work/stalled" 2>/dev/null &
@@ -114,6 +120,10 @@ pod pulls "volumes: [$volumes]" "$(container c "volumeMounts: [$mounts]")" | kn 
 stalled() { sort -u "$work/stalled" | wc -l; }
 comes_to "a namespace gets 32 of its 300 pulls at once" '^32$' stalled
 check "the others hold no threads" eventually 20 has_few_threads 32
+
+pod loud 'terminationGracePeriodSeconds: 1' \
+    "$(container c 'readinessProbe: {exec: {command: [head, -c, "8000000", /dev/zero]}, timeoutSeconds: 600}')" | kn create -f - >/dev/null
+check "a probe with 8 MB of output succeeds" patiently kn wait pod/loud --for=condition=Ready --timeout=60s
 
 # --- another namespace
 pod bystander 'terminationGracePeriodSeconds: 30' "$(container c 'readinessProbe: {exec: {command: ["true"]}, periodSeconds: 1},
@@ -130,6 +140,7 @@ check "its pod is evicted" patiently ko wait pod/full --for='jsonpath={.status.r
 ko delete pod pulling --wait=false >/dev/null
 
 # --- the end
+check "the grace period does not protect a pod from eviction" eventually 30 not_found kn get pod fills
 check_lacks "no duration has overflowed into a kill" terminated kn get pods http grpc exec term -o jsonpath='{..state}'
 check "the HTTP preStop hooks are waiting" eventually 20 has_connections http $((3 * CONTAINERS))
 check_lacks "no probe or hook has timed out" 'timeout|deadline|timed out|Hook' \

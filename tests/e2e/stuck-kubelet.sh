@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A runtime that reports that it is ready, but lists no containers: the node is not Ready until it does again.
-# suite: tier=full seconds=95 needs=cluster covers=kubelet/node
+# suite: tier=full seconds=80 needs=cluster covers=kubelet/node
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 HOST=worker-2
