@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/api/selector_indexed.h"
 #include "common/base/buf.h"
 #include "common/json/json.h"
 #include "common/json/json_index.h"
@@ -541,18 +542,24 @@ static bool requirement_matches(const struct requirement *r, const char *value)
     return false;
 }
 
-bool label_selector_matches(const struct label_selector *s, const cJSON *labels)
+bool label_selector_matches_indexed(const struct label_selector *s, const cJSON *labels,
+                                    struct json_index *index)
 {
     if (!s || s->nothing)
         return false;
-    cleanup_json_index struct json_index index = {0};
     for (size_t i = 0; i < s->count; i++) {
         const char *key = s->requirements[i].key;
-        const cJSON *label = s->count > SEARCHED_KEYS_MAX ? json_index_get(&index, labels, key) : json_get(labels, key);
+        const cJSON *label = index ? json_index_get(index, labels, key) : json_get(labels, key);
         if (!requirement_matches(&s->requirements[i], cJSON_GetStringValue(label)))
             return false;
     }
     return true;
+}
+
+bool label_selector_matches(const struct label_selector *s, const cJSON *labels)
+{
+    cleanup_json_index struct json_index index = {0};
+    return label_selector_matches_indexed(s, labels, s && s->count > SEARCHED_KEYS_MAX ? &index : NULL);
 }
 
 bool label_selector_matches_flat(const struct label_selector *s, const char *const *labels)
