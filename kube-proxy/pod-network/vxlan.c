@@ -267,16 +267,33 @@ void vxlan_print_table(const struct tunnel *v, const struct route_list *routes, 
                ip);
     print_peers(routes, out);
     /* VXLAN has no authentication. Only peers may send to the port, and pods may not: their packets
-     * would be masqueraded as their node's, and bypass NetworkPolicies. */
+     * would be masqueraded as their node's, and bypass NetworkPolicies. The device listens on all
+     * addresses, and a Service or host port may lead to it, but the sender's node can recognize
+     * only packets for the tunnel's own address and port. */
+    char local[ADDRESS_TEXT_MAX];
     buf_printf(out,
                " } }\n"
                " chain input { type filter hook input priority -10; policy accept;\n"
-               "  udp dport %d %s saddr != @peers drop\n"
+               "  udp dport %d jump from-peers\n"
+               " }\n"
+               " chain from-peers {\n"
+               "  %s saddr != @peers drop\n"
+               "  %s daddr != %s drop\n"
+               "  %s daddr %s ct status dnat drop\n"
                " }\n"
                " chain from-pods { type filter hook forward priority -10; policy accept;\n"
-               "  udp dport %d %s daddr @peers drop\n"
-               " }\n",
-               VXLAN_PORT, ip, VXLAN_PORT, ip);
+               "  udp dport %d %s daddr @peers drop\n",
+               VXLAN_PORT, ip, ip, address_text(&v->local, local), ip, local, VXLAN_PORT, ip);
+    /* A router may translate any other address to a peer's. */
+    for (size_t i = 0; i < v->family_count; i++) {
+        char start[ADDRESS_TEXT_MAX];
+        const char *family = v->pods[i].start.family == AF_INET ? "ip" : "ip6";
+        if (v->pods[i].prefix)
+            buf_printf(out, "  udp dport %d @th,96,24 %d %s saddr %s/%d %s daddr != %s/%d drop\n",
+                       VXLAN_PORT, VXLAN_ID, family, address_text(&v->pods[i].start, start),
+                       v->pods[i].prefix, family, start, v->pods[i].prefix);
+    }
+    buf_adds(out, " }\n");
     tunnel_print_chains(v, VXLAN_DEVICE, out);
     buf_adds(out, "}\n");
 }
