@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "kube-proxy/kernel/table_query.h"
 #include "kube-proxy/pod-network/wireguard.h"
+#include "kube-proxy/report.h"
 
 struct pod_network {
     struct nft *nft;
@@ -138,6 +139,7 @@ bool pod_network_program(struct pod_network *p, const struct topology *t)
     if (!routes_sync(p->routes, routes.items, routes.count, &unreachable, &routes_error))
         log_error("Could not program the routes", "err", error_message(routes_error));
     report_unreachable(p, buf_str(&unreachable));
+    report_result(REPORT_POD_NETWORK, tunnel_error ? tunnel_error : routes_error);
     route_list_clear(&routes);
     return !tunnel_error && !routes_error;
 }
