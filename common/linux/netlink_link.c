@@ -47,9 +47,11 @@ static int on_link(const struct nlmsghdr *h, void *data)
     out->up = info->ifi_flags & IFF_UP;
     out->ethernet =
         info->ifi_type == ARPHRD_ETHER && !(info->ifi_flags & (IFF_NOARP | IFF_POINTOPOINT));
+    bool leaves_namespace = false;
     const struct nlattr *a;
     mnl_attr_for_each(a, h, sizeof *info)
     {
+        leaves_namespace |= mnl_attr_get_type(a) == IFLA_LINK_NETNSID;
         if (mnl_attr_get_type(a) == IFLA_ADDRESS && mnl_attr_get_payload_len(a) == sizeof out->mac)
             memcpy(out->mac, mnl_attr_get_payload(a), sizeof out->mac);
         else if (mnl_attr_get_type(a) == IFLA_MASTER &&
@@ -65,7 +67,13 @@ static int on_link(const struct nlmsghdr *h, void *data)
             copy_name(a, out->alias);
         else if (mnl_attr_get_type(a) == IFLA_LINKINFO)
             read_kind(a, out);
+        else if (mnl_attr_get_type(a) == IFLA_LINK)
+            out->peer = mnl_attr_get_u32(a);
+        else if (mnl_attr_get_type(a) == IFLA_LINK_NETNSID)
+            out->peer_namespace = (int32_t)mnl_attr_get_u32(a);
     }
+    if (!leaves_namespace)
+        out->peer = 0;
     return MNL_CB_OK;
 }
 
@@ -87,6 +95,16 @@ bool link_find_index(struct netlink *n, unsigned index, struct link *out)
     *out = (struct link){0};
     struct ifinfomsg *info = netlink_request_begin(&m, RTM_GETLINK, NLM_F_ACK, sizeof *info);
     info->ifi_index = (int)index;
+    return netlink_exchange(n, m.header, on_link, out);
+}
+
+bool link_find_peer(struct netlink *n, const struct link *link, struct link *out)
+{
+    struct netlink_request m;
+    *out = (struct link){0};
+    struct ifinfomsg *info = netlink_request_begin(&m, RTM_GETLINK, NLM_F_ACK, sizeof *info);
+    info->ifi_index = (int)link->peer;
+    mnl_attr_put_u32(m.header, IFLA_TARGET_NETNSID, (uint32_t)link->peer_namespace);
     return netlink_exchange(n, m.header, on_link, out);
 }
 

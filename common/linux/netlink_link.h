@@ -11,6 +11,8 @@
 typedef uint8_t link_mac[6];
 struct link {
     unsigned index, master; /* 0: none */
+    unsigned peer;          /* the index of its other end, if that is in another namespace */
+    int32_t peer_namespace; /* this namespace's number for that one */
     uint32_t mtu, group;
     bool up;
     bool ethernet; /* it has neighbours, which can be gateways; a point-to-point tunnel has none */
@@ -30,6 +32,8 @@ static inline uint32_t link_port_group(const struct link *bridge)
 bool link_list_all(struct netlink *n, struct link_list *out, struct error **err);
 /* Returns false if there is no interface with this index. */
 bool link_find_index(struct netlink *n, unsigned index, struct link *out);
+/* Finds the other end of an interface that has a peer. On failure errno is set. */
+bool link_find_peer(struct netlink *n, const struct link *link, struct link *out);
 /* An interface of that name; all zero if there is none. */
 bool link_find(struct netlink *n, const char *name, struct link *out, struct error **err);
 /* The bridge of that name, made if there is none. It ignores router advertisements. */

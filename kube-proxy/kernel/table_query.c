@@ -49,9 +49,10 @@ static bool dump_table_objects(int family, struct query *q)
     struct netlink_request request;
     struct nfgenmsg *m = netlink_request_begin(
         &request, (uint16_t)(NFNL_SUBSYS_NFTABLES << 8 | q->type), NLM_F_DUMP, sizeof *m);
-    m->nfgen_family = family == AF_INET    ? NFPROTO_IPV4
-                      : family == AF_INET6 ? NFPROTO_IPV6
-                                           : NFPROTO_INET;
+    m->nfgen_family = family == AF_INET     ? NFPROTO_IPV4
+                      : family == AF_INET6  ? NFPROTO_IPV6
+                      : family == AF_BRIDGE ? NFPROTO_BRIDGE
+                                            : NFPROTO_INET;
     m->version = NFNETLINK_V0;
     mnl_attr_put_strz(request.header, q->table_attribute, q->table);
     if (q->name)

@@ -6,7 +6,7 @@
 #include "kube-proxy/kernel/element_list.h"
 
 /* Has the chain any rules? Also true when the kernel cannot be asked. family: AF_INET, AF_INET6,
- * or AF_UNSPEC for an inet table. Any thread. */
+ * AF_BRIDGE, or AF_UNSPEC for an inet table. Any thread. */
 bool table_has_rules(int family, const char *table, const char *chain);
 /* Returns the kernel's number for the table, or 0 if there is none. A table that is deleted and
  * created again, for example from a saved ruleset, gets a new number. */
