@@ -8,6 +8,7 @@
 #include "kube-proxy/services/localhost_routing.h"
 #include "kube-proxy/network_agent.h"
 #include "kube-proxy/kernel/nft.h"
+#include "kube-proxy/kernel/table_query.h"
 #include "common/network/policy.h"
 #include "kube-proxy/pod-network/route.h"
 #include "kube-proxy/rules_options.h"
@@ -23,6 +24,8 @@ static bool remove_tables(struct error **err)
     cleanup_buf struct buf commands = {0};
     for (size_t i = 0; i < ARRAY_LEN(tables); i++)
         nft_print_removal(&commands, tables[i]);
+    if (table_handle(AF_BRIDGE, POLICY_TABLE_NAME)) /* not every kernel has this family */
+        nft_print_removal(&commands, POLICY_PORT_TABLE);
     pod_routing_print_changes(&commands, NULL);
     struct nft *nft = nft_new(err);
     bool ok = nft && nft_run(nft, buf_str(&commands), err);

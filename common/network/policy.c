@@ -4,6 +4,9 @@
 #include "common/network/policy.h"
 #include <netinet/in.h>
 #include <string.h>
+#include "common/api/selector_indexed.h"
+#include "common/base/sort.h"
+#include "common/base/text.h"
 #include "common/json/json.h"
 #include "common/json/json_shared.h"
 #include "common/base/mem.h"
@@ -21,17 +24,17 @@ static bool parse_block(struct policy_rule *rule, const cJSON *block, struct err
         error_setf(err, "ipBlock: \"%s\" is not a CIDR", json_str_or(block, "cidr", ""));
         return false;
     }
-    struct ranges left = {0};
-    ranges_add(&left, range.first, range.last);
+    struct ranges holes = {0};
     const cJSON *e;
     cJSON_ArrayForEach(e, json_get(block, "except"))
     {
         if (cJSON_IsString(e) && range_of_cidr(e->valuestring, &except_family, &except) &&
             except_family == family)
-            ranges_remove(&left, except.first, except.last);
+            ranges_collect(&holes, except.first, except.last);
     }
-    ranges_add_all(family == AF_INET ? &rule->blocks4 : &rule->blocks6, &left);
-    ranges_clear(&left);
+    ranges_sort(&holes);
+    ranges_collect_except(family == AF_INET ? &rule->blocks4 : &rule->blocks6, range, &holes);
+    ranges_clear(&holes);
     return true;
 }
 
@@ -39,6 +42,17 @@ static bool parse_selector(const cJSON *json, struct label_selector **out, struc
 {
     *out = NULL;
     return !cJSON_IsObject(json) || (*out = label_selector_from_json(json, err)) != NULL;
+}
+
+static size_t count_terms(const cJSON *selector)
+{
+    size_t count = (size_t)cJSON_GetArraySize(json_get(selector, "matchLabels"));
+    const cJSON *expression;
+    cJSON_ArrayForEach (expression, json_get(selector, "matchExpressions")) {
+        size_t values = (size_t)cJSON_GetArraySize(json_get(expression, "values"));
+        count += values ? values : 1;
+    }
+    return count;
 }
 
 static bool parse_peer(struct policy_rule *rule, const cJSON *json, struct error **err)
@@ -53,7 +67,8 @@ static bool parse_peer(struct policy_rule *rule, const cJSON *json, struct error
     }
     ARRAY_GROW(rule->peers, rule->peer_count);
     struct policy_peer *peer = &rule->peers[rule->peer_count++];
-    *peer = (struct policy_peer){0};
+    size_t terms = count_terms(pods) + count_terms(namespaces);
+    *peer = (struct policy_peer){.terms = terms ? terms : 1};
     return parse_selector(pods, &peer->pods, err) &&
            parse_selector(namespaces, &peer->namespaces, err);
 }
@@ -81,11 +96,33 @@ static bool parse_port(struct policy_rule *rule, const cJSON *json, struct error
         error_setf(err, "a port is out of range");
         return false;
     }
-    ranges_add(protocol == IPPROTO_TCP   ? &rule->tcp
-               : protocol == IPPROTO_UDP ? &rule->udp
-                                         : &rule->sctp,
-               (range_number)first, (range_number)last);
+    ranges_collect(protocol == IPPROTO_TCP   ? &rule->tcp
+                   : protocol == IPPROTO_UDP ? &rule->udp
+                                             : &rule->sctp,
+                   (range_number)first, (range_number)last);
     return true;
+}
+
+static int compare_named_ports(const void *a, const void *b)
+{
+    const struct policy_named_port *x = a, *y = b;
+    return x->protocol != y->protocol ? x->protocol - y->protocol : strcmp(x->name, y->name);
+}
+
+void policy_rule_sort(struct policy_rule *rule)
+{
+    struct ranges *all[] = {&rule->blocks4, &rule->blocks6, &rule->tcp, &rule->udp, &rule->sctp};
+    for (size_t i = 0; i < ARRAY_LEN(all); i++)
+        ranges_sort(all[i]);
+    array_sort(rule->named, rule->named_count, sizeof *rule->named, compare_named_ports);
+    size_t kept = 0;
+    for (size_t i = 0; i < rule->named_count; i++) {
+        if (kept && compare_named_ports(&rule->named[kept - 1], &rule->named[i]) == 0)
+            free(rule->named[i].name);
+        else
+            rule->named[kept++] = rule->named[i];
+    }
+    rule->named_count = kept;
 }
 
 static bool parse_rules(struct policy_rules *out, const cJSON *list, const char *peers_name,
@@ -109,11 +146,12 @@ static bool parse_rules(struct policy_rules *out, const cJSON *list, const char 
             if (!parse_port(rule, item, err))
                 return false;
         }
+        policy_rule_sort(rule);
     }
     return true;
 }
 
-struct policy *policy_parse(const cJSON *json, struct error **err)
+static struct policy *parse_without_selectors(const cJSON *json)
 {
     const cJSON *spec = json_get(json, "spec"), *type;
     struct policy *p = mem_alloc(sizeof *p);
@@ -130,10 +168,15 @@ struct policy *policy_parse(const cJSON *json, struct error **err)
         p->directions[POLICY_INGRESS].applies = true;
         p->directions[POLICY_EGRESS].applies = cJSON_GetArraySize(json_get(spec, "egress")) > 0;
     }
-    static const char everything[] = "{}";
-    cleanup_json cJSON *empty = json_parse(everything, sizeof everything - 1, NULL);
-    const cJSON *selector = json_get(spec, "podSelector");
-    p->pods = label_selector_from_json(cJSON_IsObject(selector) ? selector : empty, err);
+    return p;
+}
+
+struct policy *policy_parse(const cJSON *json, struct error **err)
+{
+    const cJSON *spec = json_get(json, "spec"), *selector = json_get(spec, "podSelector");
+    struct policy *p = parse_without_selectors(json);
+    p->pods = cJSON_IsObject(selector) ? label_selector_from_json(selector, err)
+                                       : label_selector_from_map(NULL);
     if (!p->pods ||
         !parse_rules(&p->directions[POLICY_INGRESS], json_get(spec, "ingress"), "from", err) ||
         !parse_rules(&p->directions[POLICY_EGRESS], json_get(spec, "egress"), "to", err)) {
@@ -143,7 +186,20 @@ struct policy *policy_parse(const cJSON *json, struct error **err)
     return p;
 }
 
-static void rule_clear(struct policy_rule *rule)
+struct policy *policy_parse_closed(const cJSON *json)
+{
+    cleanup_error struct error *err = NULL;
+    struct policy *p = policy_parse(json, &err);
+    if (p)
+        return p;
+    p = parse_without_selectors(json);
+    p->problem = mem_strdup(error_message(err));
+    if (!parse_selector(json_path(json, "spec.podSelector"), &p->pods, NULL) || !p->pods)
+        p->pods = label_selector_from_map(NULL);
+    return p;
+}
+
+void policy_rule_clear(struct policy_rule *rule)
 {
     for (size_t i = 0; i < rule->peer_count; i++) {
         label_selector_free(rule->peers[i].namespaces);
@@ -166,10 +222,11 @@ void policy_free(struct policy *p)
         return;
     for (int d = 0; d < POLICY_DIRECTIONS; d++) {
         for (size_t i = 0; i < p->directions[d].count; i++)
-            rule_clear(&p->directions[d].items[i]);
+            policy_rule_clear(&p->directions[d].items[i]);
         free(p->directions[d].items);
     }
     label_selector_free(p->pods);
+    free(p->problem);
     free(p->key);
     free(p->ns);
     free(p);
@@ -208,6 +265,67 @@ static void add_ports(struct policy_pod *p, const cJSON *containers, bool sideca
     }
 }
 
+static int compare_port_names(const void *a, const void *b)
+{
+    const struct policy_pod_port *x = a, *y = b;
+    return compare_named_ports(&(struct policy_named_port){x->name, x->protocol},
+                               &(struct policy_named_port){y->name, y->protocol});
+}
+
+static int compare_ports(const void *a, const void *b)
+{
+    const struct policy_pod_port *x = a, *y = b;
+    int order = compare_port_names(x, y);
+    return order ? order : x->number - y->number;
+}
+
+/* Containers may share a port's name. Without a bound, one pod could fill the rules of other
+ * namespaces' policies. */
+static void sort_ports(struct policy_pod *p)
+{
+    enum { SAME_NAME_MAX = 8 };
+    array_sort(p->ports, p->port_count, sizeof *p->ports, compare_ports);
+    size_t kept = 0;
+    for (size_t i = 0; i < p->port_count; i++) {
+        const struct policy_pod_port *port = &p->ports[i];
+        if ((kept && compare_ports(&p->ports[kept - 1], port) == 0) ||
+            (kept >= SAME_NAME_MAX && compare_port_names(&p->ports[kept - SAME_NAME_MAX], port) == 0))
+            free(port->name);
+        else
+            p->ports[kept++] = *port;
+    }
+    p->port_count = kept;
+}
+
+size_t policy_pod_find_ports(const struct policy_pod *pod, const struct policy_named_port *named,
+                             const struct policy_pod_port **first)
+{
+    const struct policy_pod_port key = {.name = named->name, .protocol = named->protocol};
+    const struct policy_pod_port *end = *first =
+        array_search(&key, pod->ports, pod->port_count, sizeof key, compare_port_names);
+    if (!end)
+        return 0;
+    while (*first > pod->ports && compare_port_names(*first - 1, &key) == 0)
+        (*first)--;
+    while (end < pod->ports + pod->port_count && compare_port_names(end, &key) == 0)
+        end++;
+    return (size_t)(end - *first);
+}
+
+/* The Pod Security level baseline allows none of these. */
+static bool may_configure_network(const cJSON *containers)
+{
+    const cJSON *container, *added;
+    cJSON_ArrayForEach (container, containers) {
+        if (json_bool(container, "securityContext.privileged", false))
+            return true;
+        cJSON_ArrayForEach (added, json_path(container, "securityContext.capabilities.add"))
+            if (cJSON_IsString(added) && one_of(added->valuestring, "NET_ADMIN,CAP_NET_ADMIN,ALL"))
+                return true;
+    }
+    return false;
+}
+
 struct policy_pod *policy_pod_new(const cJSON *json, const char *node_name)
 {
     const char *phase = json_str_or(json, "status.phase", "");
@@ -227,10 +345,14 @@ struct policy_pod *policy_pod_new(const cJSON *json, const char *node_name)
     p->ns = mem_strdup(json_str_or(json, "metadata.namespace", ""));
     p->uid = mem_strdup(json_str_or(json, "metadata.uid", ""));
     p->labels = labels ? json_shared_new(labels) : NULL;
+    p->label_index = json_index_is_large(labels) ? mem_alloc(sizeof *p->label_index) : NULL;
     p->local = strcmp(json_str_or(json, "spec.nodeName", ""), node_name) == 0;
     p->terminating = json_str(json, "metadata.deletionTimestamp") != NULL;
     add_ports(p, json_path(json, "spec.containers"), false);
     add_ports(p, json_path(json, "spec.initContainers"), true);
+    sort_ports(p);
+    p->privileged = may_configure_network(json_path(json, "spec.containers")) ||
+                    may_configure_network(json_path(json, "spec.initContainers"));
     return p;
 }
 
@@ -241,6 +363,9 @@ void policy_pod_free(struct policy_pod *p)
     for (size_t i = 0; i < p->port_count; i++)
         free(p->ports[i].name);
     free(p->ports);
+    if (p->label_index)
+        json_index_clear(p->label_index);
+    free(p->label_index);
     if (p->labels)
         json_shared_free(p->labels);
     free(p->uid);
@@ -253,7 +378,7 @@ bool policy_pod_equal(const struct policy_pod *a, const struct policy_pod *b)
     if (!a || !b)
         return a == b;
     if (a->address_count != b->address_count || a->port_count != b->port_count ||
-        a->local != b->local || a->terminating != b->terminating ||
+        a->local != b->local || a->terminating != b->terminating || a->privileged != b->privileged ||
         strcmp(a->uid, b->uid) != 0 || !json_equal(a->labels, b->labels))
         return false;
     for (size_t i = 0; i < a->address_count; i++)
@@ -269,9 +394,14 @@ bool policy_pod_equal(const struct policy_pod *a, const struct policy_pod *b)
 
 /* --- who is meant --- */
 
+static bool matches_pod(const struct label_selector *selector, const struct policy_pod *pod)
+{
+    return label_selector_matches_indexed(selector, pod->labels, pod->label_index);
+}
+
 bool policy_selects(const struct policy *p, const struct policy_pod *pod)
 {
-    return strcmp(p->ns, pod->ns) == 0 && label_selector_matches(p->pods, pod->labels);
+    return strcmp(p->ns, pod->ns) == 0 && matches_pod(p->pods, pod);
 }
 
 bool policy_rule_names(const struct policy *p, const struct policy_rule *rule,
@@ -281,7 +411,7 @@ bool policy_rule_names(const struct policy *p, const struct policy_rule *rule,
         const struct policy_peer *peer = &rule->peers[i];
         bool there = peer->namespaces ? label_selector_matches(peer->namespaces, namespace_labels)
                                       : strcmp(p->ns, pod->ns) == 0;
-        if (there && (!peer->pods || label_selector_matches(peer->pods, pod->labels)))
+        if (there && (!peer->pods || matches_pod(peer->pods, pod)))
             return true;
     }
     return false;

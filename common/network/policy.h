@@ -16,6 +16,7 @@ extern const char *const policy_direction_names[POLICY_DIRECTIONS]; /* "ingress"
 struct policy_peer {                   /* pods */
     struct label_selector *namespaces; /* NULL: the policy's own namespace */
     struct label_selector *pods;       /* NULL: all */
+    size_t terms;                      /* labels and values in the selectors; at least 1 */
 };
 struct policy_named_port {
     char *name;
@@ -41,11 +42,18 @@ struct policy {
     char *key, *ns; /* "namespace/name" */
     struct label_selector *pods;
     struct policy_rules directions[POLICY_DIRECTIONS];
+    char *problem; /* why it has no rules; see policy_parse_closed() */
 };
 /* NULL with an error for what makes no sense; such a policy never comes through the API's
  * validation. */
 struct policy *policy_parse(const cJSON *json, struct error **err);
+/* Never fails. A policy that makes no sense keeps isolating its pods, or all of its namespace if
+ * they cannot be told, but has a problem in place of rules. */
+struct policy *policy_parse_closed(const cJSON *json);
 void policy_free(struct policy *p); /* NULL is fine */
+/* Sorts ranges that were collected, and the named ports, of which it drops duplicates. */
+void policy_rule_sort(struct policy_rule *rule);
+void policy_rule_clear(struct policy_rule *rule);
 
 struct policy_pod_port {
     char *name;
@@ -54,19 +62,24 @@ struct policy_pod_port {
 };
 struct policy_pod {
     char *ns, *uid;
-    cJSON *labels; /* of json_shared.h; may be NULL */
+    cJSON *labels;                  /* of json_shared.h; may be NULL */
+    struct json_index *label_index; /* NULL if they are few */
     struct address addresses[2];
     size_t address_count;
-    struct policy_pod_port *ports; /* those that have a name */
+    struct policy_pod_port *ports; /* those that have a name, sorted */
     size_t port_count;
     bool local;       /* on this node */
     bool terminating; /* its address may be another's by now */
+    bool privileged;  /* it may configure its own network */
 };
 /* NULL for pods that no policy is about: without an address yet, ended, or with their node's
  * network. */
 struct policy_pod *policy_pod_new(const cJSON *json, const char *node_name);
 void policy_pod_free(struct policy_pod *p); /* NULL is fine */
 bool policy_pod_equal(const struct policy_pod *a, const struct policy_pod *b);
+/* Returns how many ports of the pod have this name and protocol, and points to the first. */
+size_t policy_pod_find_ports(const struct policy_pod *pod, const struct policy_named_port *named,
+                             const struct policy_pod_port **first);
 
 bool policy_selects(const struct policy *p, const struct policy_pod *pod);
 /* Is the pod one of the rule's peers? namespace_labels: those of the pod's namespace. */
@@ -75,3 +88,4 @@ bool policy_rule_names(const struct policy *p, const struct policy_rule *rule,
 
 #define POLICY_TABLE_NAME "network-policy"
 #define POLICY_TABLE      "inet " POLICY_TABLE_NAME
+#define POLICY_PORT_TABLE "bridge " POLICY_TABLE_NAME

@@ -3,6 +3,7 @@
 #include "common/base/address.h"
 #include "common/base/legacy_address.h"
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 
 /* Rebuilds the list from pieces, which come in ascending order. */
 static void append(struct ranges *r, range_number first, range_number last)
@@ -34,28 +35,40 @@ void ranges_add(struct ranges *r, range_number first, range_number last)
     *r = now;
 }
 
-void ranges_remove(struct ranges *r, range_number first, range_number last)
+void ranges_collect(struct ranges *r, range_number first, range_number last)
+{
+    ARRAY_GROW(r->items, r->count);
+    r->items[r->count++] = (struct range){first, last};
+}
+
+static int compare_ranges(const void *a, const void *b)
+{
+    range_number x = ((const struct range *)a)->first, y = ((const struct range *)b)->first;
+    return (x > y) - (x < y);
+}
+
+void ranges_sort(struct ranges *r)
 {
     struct ranges now = {0};
-    for (size_t i = 0; i < r->count; i++) {
-        const struct range *it = &r->items[i];
-        if (it->last < first || it->first > last) {
-            append(&now, it->first, it->last);
-            continue;
-        }
-        if (it->first < first)
-            append(&now, it->first, first - 1);
-        if (it->last > last)
-            append(&now, last + 1, it->last);
-    }
+    array_sort(r->items, r->count, sizeof *r->items, compare_ranges);
+    for (size_t i = 0; i < r->count; i++)
+        append(&now, r->items[i].first, r->items[i].last);
     free(r->items);
     *r = now;
 }
 
-void ranges_add_all(struct ranges *r, const struct ranges *other)
+void ranges_collect_except(struct ranges *r, struct range whole, const struct ranges *except)
 {
-    for (size_t i = 0; i < other->count; i++)
-        ranges_add(r, other->items[i].first, other->items[i].last);
+    for (size_t i = 0; i < except->count && except->items[i].first <= whole.last; i++) {
+        const struct range *hole = &except->items[i];
+        if (hole->first > whole.first)
+            ranges_collect(r, whole.first, hole->first - 1);
+        if (hole->last >= whole.last)
+            return;
+        if (hole->last >= whole.first)
+            whole.first = hole->last + 1;
+    }
+    ranges_collect(r, whole.first, whole.last);
 }
 
 bool ranges_contain(const struct ranges *r, range_number n)

@@ -15,8 +15,11 @@ struct ranges {
     size_t count;
 };
 void ranges_add(struct ranges *r, range_number first, range_number last);
-void ranges_remove(struct ranges *r, range_number first, range_number last);
-void ranges_add_all(struct ranges *r, const struct ranges *other);
+/* For many ranges, where ranges_add() would be quadratic: collect them in any order, and call
+ * ranges_sort() before any other use. */
+void ranges_collect(struct ranges *r, range_number first, range_number last);
+void ranges_collect_except(struct ranges *r, struct range whole, const struct ranges *except);
+void ranges_sort(struct ranges *r);
 bool ranges_contain(const struct ranges *r, range_number n);
 void ranges_clear(struct ranges *r);
 

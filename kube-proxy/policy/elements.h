@@ -1,15 +1,19 @@
-/* Elements of named sets, collected into one command a set. */
+/* The elements of the policies' sets and maps, and how they differ from the kernel's. An element is
+ * the text "FAMILY TABLE SET\tKEY" or "FAMILY TABLE MAP\tKEY : VALUE". It may have several owners.
+ */
 #pragma once
 #include "common/base/buf.h"
 #include "common/base/strmap.h"
 #include "kube-proxy/kernel/element_list.h"
 
-struct element_commands {
-    struct strmap sets; /* name -> struct buf, elements joined by commas */
+/* Zero-initialized is empty. */
+struct elements {
+    struct strmap owners;  /* element -> how many it has */
+    struct strmap changed; /* element -> whether the kernel has it */
 };
-/* with_value false: "key : value" counts as "key". */
-void element_commands_add(struct element_commands *c, const char *text, bool with_value);
-/* "add element TABLE set { ... }" for each, and empties. */
-void element_commands_print(struct element_commands *c, const char *verb, const char *table,
-                            struct buf *out);
-void element_commands_clear(struct element_commands *c);
+
+/* Replaces the list of one owner. `taken` may be NULL for an empty one. */
+void elements_replace(struct elements *e, struct element_list *owned, struct element_list *taken);
+/* Appends the commands for what changed since the last call, one for each set. */
+void elements_take_changes(struct elements *e, struct buf *removals, struct buf *additions);
+void elements_clear(struct elements *e);

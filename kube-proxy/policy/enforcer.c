@@ -1,7 +1,6 @@
 /* The sync loop of NetworkPolicies, on a thread of its own beside that of Services. Informers only
- * note what changed; the thread gives those objects to table.c and runs the one nftables
- * transaction that results. At the start, after a failure, and when somebody has removed the table,
- * it is written whole. */
+ * note what changed; the thread gives those objects to table.c and has writer.c write the result.
+ * The kubelet's questions are answered on another thread, between two transactions. */
 #include "kube-proxy/policy/enforcer.h"
 #include <pthread.h>
 #include <string.h>
@@ -16,11 +15,18 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "kube-proxy/kernel/conntrack.h"
-#include "kube-proxy/kernel/nft.h"
-#include "kube-proxy/policy/table.h"
-#include "kube-proxy/kernel/table_query.h"
+#include "kube-proxy/policy/writer.h"
+#include "kube-proxy/report.h"
 
-enum { MIN_SYNC_MS = 10, RETRY_MS = 1000, LOOK_MS = 1000, IDLE_MS = 10000 };
+enum {
+    MIN_PAUSE_MS = 10,
+    MAX_PAUSE_MS = 2000,
+    LONG_SYNC_MS = 250,
+    LOOK_MS = 1000,
+    IDLE_MS = 10000,
+    RETRY_CLOSED_MS = 5 * 60 * 1000,
+    REPORTS_MAX = 20, /* closed policies of one namespace that get an Event at a time */
+};
 enum kind { POLICY, POD, NAMESPACE, KINDS };
 
 struct enforcer {
@@ -28,12 +34,10 @@ struct enforcer {
     char *node_name;
     struct informer *informers[KINDS];
     struct object_feed *pod_feed; /* owns informers[POD] */
-    struct nft *nft; /* the thread's */
-    pthread_mutex_t state_lock; /* the thread changes these four under it */
+    pthread_mutex_t state_lock;   /* for these three */
     struct policies *state;
+    struct policy_writer *writer;
     struct strmap hashes; /* key of a policy -> its policy_query_hash */
-    uint64_t table_handle;        /* when the whole table was last written or removed */
-    bool table_there, programmed; /* programmed: the kernel has the state */
     pthread_t thread;
     pthread_mutex_t lock; /* for what follows */
     pthread_cond_t changed;
@@ -114,12 +118,7 @@ static bool watch_pods(struct enforcer *e)
 static void update_policy(struct enforcer *e, const char *key)
 {
     cleanup_object struct kube_object *o = informer_get(e->informers[POLICY], key);
-    cleanup_error struct error *err = NULL;
-    struct policy *policy = o ? policy_parse(o->json, &err) : NULL;
-    if (err)
-        log_error("Ignoring an invalid NetworkPolicy", "networkPolicy", key, "err",
-                  error_message(err));
-    policies_set_policy(e->state, key, policy);
+    policies_set_policy(e->state, key, o ? policy_parse_closed(o->json) : NULL);
     if (o)
         strmap_at(&e->hashes, key)->number = (int64_t)policy_query_hash(o->name, o->resource_version);
     else
@@ -149,35 +148,43 @@ static void clear_changes(struct strmap changed[KINDS])
         strmap_clear(&changed[k], NULL);
 }
 
-static bool program(struct enforcer *e, bool everything)
+struct reporter {
+    struct enforcer *enforcer;
+    struct strmap counts; /* namespace -> its closed policies so far */
+};
+
+static void report_closed(void *userdata, const char *key, const char *reason)
 {
-    cleanup_buf struct buf commands = {0};
-    cleanup_error struct error *err = NULL;
-    bool wanted = !policies_none(e->state);
-    everything |= wanted != e->table_there;
-    if (everything)
-        policies_take_all(e->state, &commands);
-    else
-        policies_take_changes(e->state, &commands);
-    if (commands.len == 0)
-        return true;
-    log_debug(5, "Running nftables transaction", "commands", buf_str(&commands));
-    if (!nft_run(e->nft, buf_str(&commands), &err)) {
-        log_error("Could not program the NetworkPolicies", "err", error_message(err));
-        metric_add(e->failures, "", 1);
-        return false;
-    }
-    e->table_there = wanted;
-    if (everything)
-        e->table_handle = table_handle(AF_UNSPEC, POLICY_TABLE_NAME);
-    return true;
+    struct reporter *r = userdata;
+    cleanup_object struct kube_object *o = informer_get(r->enforcer->informers[POLICY], key);
+    if (!o || strmap_count(&r->counts, o->ns, 1) > REPORTS_MAX)
+        return;
+    cleanup_json cJSON *object = cJSON_CreateObject();
+    json_set_str(object, "apiVersion", "networking.k8s.io/v1");
+    json_set_str(object, "kind", "NetworkPolicy");
+    json_set_str(object, "metadata.namespace", o->ns);
+    json_set_str(object, "metadata.name", o->name);
+    json_set_str(object, "metadata.uid", o->uid);
+    report_warning(object, "PolicyClosed",
+                   "On node %s the policy isolates its pods and allows nothing: %s",
+                   r->enforcer->node_name, reason);
 }
 
-static bool table_was_removed(struct enforcer *e)
+/* Under the state's lock. must_report: also if the closed policies are the same as before. */
+static bool program(struct enforcer *e, struct policy_write write, bool must_report)
 {
-    /* Another handle means that a saved ruleset has brought back an earlier table. */
-    return table_handle(AF_UNSPEC, POLICY_TABLE_NAME) != e->table_handle ||
-           (e->table_there && !table_has_rules(AF_UNSPEC, POLICY_TABLE_NAME, "always"));
+    cleanup_error struct error *err = NULL;
+    bool ok = policy_writer_run(e->writer, &write, &err);
+    report_result(REPORT_POLICIES, err);
+    if (!ok) {
+        log_error("Could not program the NetworkPolicies", "err", error_message(err));
+        metric_add(e->failures, "", 1);
+    } else if (write.was_touched || must_report) {
+        struct reporter reporter = {.enforcer = e};
+        policies_each_closed(e->state, report_closed, &reporter);
+        strmap_clear(&reporter.counts, NULL);
+    }
+    return ok;
 }
 
 static bool anything_dirty(const struct enforcer *e)
@@ -185,24 +192,47 @@ static bool anything_dirty(const struct enforcer *e)
     return e->dirty[POLICY].count || e->dirty[POD].count || e->dirty[NAMESPACE].count;
 }
 
+/* Returns whether the kernel has the state. */
+static bool sync_policies(struct enforcer *e, struct strmap changed[KINDS], bool retry_closed)
+{
+    bool has_changes = changed[POLICY].count || changed[POD].count || changed[NAMESPACE].count;
+    int64_t began = time_now_micros();
+    pthread_mutex_lock(&e->state_lock);
+    bool ok = !has_changes && !retry_closed && policy_writer_is_current(e->writer);
+    if (!ok) {
+        apply_changed_objects(e, changed);
+        if (retry_closed)
+            policies_retry_closed(e->state);
+        ok = program(e, (struct policy_write){0}, retry_closed);
+        metric_observe(e->duration, "", (double)(time_now_micros() - began) / 1e6);
+    }
+    pthread_mutex_unlock(&e->state_lock);
+    return ok;
+}
+
+/* Under the lock. The kubelet's questions wait for a transaction and time out, so after a long one
+ * they get as much time as it took. */
+static void pause_after(struct enforcer *e, int64_t began_ms)
+{
+    int64_t now = time_monotonic_ms(), took = now - began_ms;
+    int64_t pause = took < MAX_PAUSE_MS ? took : MAX_PAUSE_MS;
+    int64_t until = now + (took < LONG_SYNC_MS ? MIN_PAUSE_MS : pause);
+    while (!e->stopping && time_monotonic_ms() < until)
+        thread_cond_wait_until(&e->changed, &e->lock, until);
+}
+
 static void *enforce(void *arg)
 {
     struct enforcer *e = arg;
     if (!informer_wait_synced(e->informers[POLICY]))
         return NULL;
-    bool everything = true; /* also what an earlier process left */
-    int64_t look = time_monotonic_ms();
+    int64_t look = time_monotonic_ms(), retry_closed = look + RETRY_CLOSED_MS;
     pthread_mutex_lock(&e->lock);
     while (!e->stopping) {
         if (!anything_dirty(e) && time_monotonic_ms() < look) {
             thread_cond_wait_until(&e->changed, &e->lock, look);
             continue;
         }
-        if (!anything_dirty(e) && !everything && !table_was_removed(e)) {
-            look = time_monotonic_ms() + (e->table_there ? LOOK_MS : IDLE_MS);
-            continue;
-        }
-        struct strmap changed[KINDS];
         bool go_on = true;
         /* Without the pods' list a policy would let nobody through. */
         if (e->dirty[POLICY].count && !e->informers[POD]) {
@@ -210,26 +240,21 @@ static void *enforce(void *arg)
             go_on = watch_pods(e);
             pthread_mutex_lock(&e->lock);
         }
+        struct strmap changed[KINDS];
         memcpy(changed, e->dirty, sizeof changed);
         memset(e->dirty, 0, sizeof e->dirty);
         pthread_mutex_unlock(&e->lock);
-        if (go_on) {
-            int64_t began = time_now_micros();
-            pthread_mutex_lock(&e->state_lock);
-            apply_changed_objects(e, changed);
-            everything |= table_was_removed(e);
-            e->programmed = program(e, everything);
-            everything = !e->programmed;
-            pthread_mutex_unlock(&e->state_lock);
-            metric_observe(e->duration, "", (double)(time_now_micros() - began) / 1e6);
-            look = time_monotonic_ms() + (everything ? RETRY_MS : LOOK_MS);
-        }
+        int64_t began = time_monotonic_ms();
+        bool ok = go_on && sync_policies(e, changed, began >= retry_closed);
+        if (began >= retry_closed)
+            retry_closed = began + RETRY_CLOSED_MS;
+        look = time_monotonic_ms() + (ok && policies_none(e->state) ? IDLE_MS : LOOK_MS);
         clear_changes(changed);
+        if (time_monotonic_ms() - began >= LONG_SYNC_MS)
+            mem_release_heap(); /* libnftables needs kilobytes for each rule */
         pthread_mutex_lock(&e->lock);
-        e->synced_once |= go_on && !everything;
-        int64_t until = time_monotonic_ms() + MIN_SYNC_MS;
-        while (!e->stopping && time_monotonic_ms() < until)
-            thread_cond_wait_until(&e->changed, &e->lock, until);
+        e->synced_once |= ok;
+        pause_after(e, began);
     }
     pthread_mutex_unlock(&e->lock);
     return NULL;
@@ -263,12 +288,15 @@ static bool is_in_force(struct enforcer *e, const struct policy_query *query,
     bool known = pod && (!query->uid || strcmp(pod->uid, query->uid) == 0);
     for (size_t i = 0; known && i < count; i++)
         known = has_address(pod, &ips[i]);
-    if (!e->programmed || table_was_removed(e))
+    if (!policy_writer_is_current(e->writer))
         error_setf(why, "kube-proxy has not written its rules yet");
     else if (query->knows_policies && query->policies != hash_of_namespace(e, query->pod))
         error_setf(why, "kube-proxy does not have the namespace's latest NetworkPolicies yet");
-    else if (e->table_there && !known)
+    else if (!policies_none(e->state) && !known)
         error_setf(why, "kube-proxy has not seen the pod's address yet, or another pod still has it");
+    /* A new sandbox may have the same address, and then nothing has changed in the API. */
+    else if (!program(e, (struct policy_write){.read_ports = true}, false))
+        error_setf(why, "kube-proxy could not write the rules for the pod's interface");
     else
         return true;
     return false;
@@ -288,7 +316,7 @@ bool enforcer_admit_pod(struct enforcer *e, const struct policy_query *query, st
             count++;
     }
     pthread_mutex_lock(&e->state_lock);
-    bool ok = is_in_force(e, query, ips, count, why), has_policies = e->table_there;
+    bool ok = is_in_force(e, query, ips, count, why), has_policies = !policies_none(e->state);
     pthread_mutex_unlock(&e->state_lock);
     /* Policies let established connections pass. */
     for (size_t i = 0; ok && has_policies && i < count; i++)
@@ -301,14 +329,17 @@ bool enforcer_admit_pod(struct enforcer *e, const struct policy_query *query, st
 struct enforcer *enforcer_start(struct kube_client *client, const char *node_name,
                                 struct error **err)
 {
-    struct nft *nft = nft_new(err);
-    if (!nft)
+    struct policies *state = policies_new();
+    struct policy_writer *writer = policy_writer_new(state, err);
+    if (!writer) {
+        policies_free(state);
         return NULL;
+    }
     struct enforcer *e = mem_alloc(sizeof *e);
     e->client = client;
     e->node_name = mem_strdup(node_name);
-    e->nft = nft;
-    e->state = policies_new();
+    e->state = state;
+    e->writer = writer;
     e->duration =
         metric_new(METRIC_HISTOGRAM, "kubeproxy_sync_network_policies_duration_seconds",
                    "Latency of bringing NetworkPolicies to nftables in seconds", "", NULL);
@@ -344,10 +375,10 @@ void enforcer_stop(struct enforcer *e)
     informer_free(e->informers[NAMESPACE]);
     object_feed_free(e->pod_feed);
     clear_changes(e->dirty);
+    policy_writer_free(e->writer);
     policies_free(e->state);
     strmap_clear(&e->hashes, NULL);
     pthread_mutex_destroy(&e->state_lock);
-    nft_free(e->nft);
     pthread_cond_destroy(&e->changed);
     pthread_mutex_destroy(&e->lock);
     free(e->node_name);

@@ -1,17 +1,17 @@
-/* NetworkPolicies of a node as one nftables table, kept as text commands. Pure: nothing here
- * touches the kernel.
+/* The NetworkPolicies of a node as one nftables table, kept as text commands. Nothing here touches
+ * the kernel.
  *
- *   forward, priority 10:  source address      -> goto egress-N           map egress-pods4,
- * egress-pods6 forward, priority 11:  destination address -> goto ingress-N          map
- * ingress-pods4, ingress-pods6 ingress-N:             jump ingress/NAMESPACE/NAME for each policy
- * of a set of policies, then drop ingress/NAMESPACE/NAME: one rule per peer and port, with sets of
- * the pods' addresses; accepts or returns
+ *   forward, priority 10    source address -> goto egress-N, by the maps egress-pods4 and 6
+ *   forward, priority 11    destination address -> goto ingress-N, by the maps ingress-pods4 and 6
+ *   ingress-N               jumps to the chain of each policy that selects the pod, then drops
+ *   ingress/NAMESPACE/NAME/ID   accepts what one policy allows (rules_text.h)
  *
- * The maps have this node's pods that a policy selects. Pods under the same policies share one
- * chain, so that a pod's coming, going or changing is a few elements, whatever its policies say.
- * Policies that select no pod of this node are not here at all. Never judged: answers and what
- * belongs to a connection that was let through once, what a pod sends to itself, and what its own
- * node sends to it or gets from it (that passes input and output, not forward). */
+ * The maps have this node's pods that a policy isolates. Pods under the same policies share one
+ * chain, so that a pod's change is a few elements, whatever its policies say. Policies that select
+ * no pod of this node are not here at all. A closed policy isolates its pods and has no chain.
+ *
+ * These always pass: replies, connections that were allowed once, what a pod sends to itself, and
+ * what it exchanges with its own node. port_rules.h ties the addresses to the pods' interfaces. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
@@ -26,10 +26,31 @@ void policies_set_policy(struct policies *p, const char *key, struct policy *tak
 void policies_set_pod(struct policies *p, const char *key, struct policy_pod *taken);
 void policies_set_namespace(struct policies *p, const char *name, cJSON *labels_taken);
 bool policies_none(const struct policies *p); /* not one policy */
+
+/* Appends the transaction that brings the kernel from the state of the last call to now. Returns
+ * whether a policy or a pod of this node has changed. */
+bool policies_take_changes(struct policies *p, struct buf *out);
+/* Appends the transaction that makes the table anew, or removes it when there is no policy. */
+void policies_take_all(struct policies *p, struct buf *out);
+
 /* Returns this node's pod if the last transaction has its rules, or NULL. It has none while another
  * pod still shows one of its addresses. */
 const struct policy_pod *policies_local_pod(const struct policies *p, const char *key);
-/* Appends the transaction that brings the kernel from the state of the last call to now. */
-void policies_take_changes(struct policies *p, struct buf *out);
-/* Appends the transaction that makes the table anew, or removes it when there is no policy. */
-void policies_take_all(struct policies *p, struct buf *out);
+struct pod_isolation {
+    const struct policy_pod *pod;          /* NULL: no pod of this node has the address */
+    const char *chains[POLICY_DIRECTIONS]; /* that decide; NULL: everything is allowed */
+};
+struct pod_isolation policies_isolation(const struct policies *p, const struct address *ip);
+/* Calls for each closed policy that selects a pod of this node. */
+void policies_each_closed(const struct policies *p,
+                          void (*visit)(void *userdata, const char *key, const char *reason),
+                          void *userdata);
+
+/* Runs a transaction that leaves nothing behind. */
+typedef bool policy_trial(void *userdata, const char *commands, struct error **err);
+/* After a failed transaction: tries each policy alone, and closes those that the kernel refuses. */
+void policies_close_refused(struct policies *p, policy_trial *run, void *userdata);
+/* Gives another chance to the policies that were refused or had too many elements. */
+void policies_retry_closed(struct policies *p);
+/* Do the rules' numbers run out? Only policies_take_all() starts them again. */
+bool policies_need_renumbering(const struct policies *p);

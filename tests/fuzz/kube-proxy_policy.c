@@ -20,8 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct policy *policy = policy_parse(json_get(o, "policy"), &err);
     if (!policy && !err)
         abort();
-    if (policy)
-        policies_set_policy(p, "a/policy", policy);
+    policies_set_policy(p, "a/policy", policy ? policy : policy_parse_closed(json_get(o, "policy")));
     policies_set_pod(p, "a/pod", policy_pod_new(json_get(o, "pod"), "here"));
     const cJSON *labels = json_get(o, "namespace");
     policies_set_namespace(p, "a", labels ? json_dup(labels) : NULL);

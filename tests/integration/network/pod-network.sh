@@ -94,7 +94,7 @@ works_again() {
 tables() { on "$1" nft list tables | cut -d' ' -f2- | sort | paste -sd,; }
 api_apply /apis/networking.k8s.io/v1/namespaces/default/networkpolicies/deny \
     '{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: deny}, spec: {podSelector: {}}}'
-all_tables='^inet network-policy,inet pod-network,ip host-ports,ip kube-proxy,ip6 host-ports,ip6 kube-proxy$'
+all_tables='^bridge network-policy,inet network-policy,inet pod-network,ip host-ports,ip kube-proxy,ip6 host-ports,ip6 kube-proxy$'
 comes_to "the node has all tables" "$all_tables" tables a1
 on a1 nft flush ruleset
 comes_to "they come back after nft flush ruleset" "$all_tables" tables a1
