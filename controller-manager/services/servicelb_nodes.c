@@ -230,7 +230,9 @@ static bool sync_all_services(struct controller *c, const char *key, struct erro
     strmap_clear(&s->warnings, NULL);
     s->warnings = warnings;
     if (warnings.count)
-        workqueue_add_after(c->queue, key, s->repeat_warnings_at_ms - now);
+        workqueue_add_after(c->queue, key,
+                            s->ports.must_retry ? HOST_PORT_GRACE_MS
+                                                : s->repeat_warnings_at_ms - now);
     return ok;
 }
 

@@ -4,6 +4,7 @@
  * never given out. */
 #include "controller-manager/services/servicelb_ports.h"
 #include <string.h>
+#include "common/base/timefmt.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -41,6 +42,7 @@ static bool is_same_service(const struct kube_object *a, const struct kube_objec
 void lb_ports_clear(struct lb_ports *p)
 {
     strmap_clear(&p->reserved, NULL);
+    strmap_clear(&p->host_ports, NULL);
     strmap_clear(&p->namespaces, NULL);
     strmap_clear(&p->owners, release_service);
     strmap_clear(&p->node_ports, release_service);
@@ -122,19 +124,33 @@ static bool is_others_node_port(const struct lb_ports *p, const char *key,
 }
 
 /* A namespace may have both, as some manifests of ingress controllers do. */
-static bool is_others_host_port(const struct lb_ports *p, const char *key,
-                                const struct kube_object *service, struct error **err)
+static bool is_used_by_others_pod(const struct lb_ports *p, const char *key, const char *ns)
 {
     cleanup_objects struct kube_object_list pods = {0};
     informer_by_index(p->pods, HOST_PORT_INDEX, key, &pods);
-    for (size_t i = 0; i < pods.count; i++) {
-        if (strcmp(pods.items[i]->ns, service->ns) != 0) {
-            error_setf(err, "port %s of the nodes is a host port of a pod in another namespace",
-                       key);
+    for (size_t i = 0; i < pods.count; i++)
+        if (strcmp(pods.items[i]->ns, ns) != 0)
             return true;
-        }
-    }
     return false;
+}
+
+static bool is_others_host_port(struct lb_ports *p, const char *key,
+                                const struct kube_object *service, struct error **err)
+{
+    cleanup_free char *entry = mem_printf("%s %s", key, service->ns);
+    struct strmap_entry *refused = strmap_find(&p->host_ports, entry);
+    if (is_used_by_others_pod(p, key, service->ns)) {
+        strmap_at(&p->host_ports, entry)->number = 0;
+    } else if (!refused || (refused->number && refused->number <= time_monotonic_ms())) {
+        strmap_remove(&p->host_ports, entry);
+        return false;
+    } else {
+        refused->number =
+            refused->number ? refused->number : time_monotonic_ms() + HOST_PORT_GRACE_MS;
+        p->must_retry = true;
+    }
+    error_setf(err, "port %s of the nodes is a host port of a pod in another namespace", key);
+    return true;
 }
 
 static void record_node_ports(struct lb_ports *p, struct kube_object *service)
@@ -173,6 +189,7 @@ void lb_ports_refresh(struct lb_ports *p, const struct kube_object_list *service
 {
     struct strmap before = p->owners;
     p->owners = (struct strmap){0};
+    p->must_retry = false;
     strmap_clear(&p->node_ports, release_service);
     strmap_clear(&p->namespaces, NULL);
     for (size_t i = 0; i < services->count; i++)

@@ -8,6 +8,8 @@
 #include "common/base/strmap.h"
 
 enum { LB_PORTS_PER_NAMESPACE = 10000 };
+/* A host port that a Service waits for is kept this long for the pod's replacement. */
+enum { HOST_PORT_GRACE_MS = 5000 };
 #define HOST_PORT_INDEX "host-port"
 
 /* Zero-initialized is empty. The keys of the maps are like "TCP/80". */
@@ -16,6 +18,8 @@ struct lb_ports {
     struct strmap owners;     /* port -> the Service that holds it (a struct kube_object) */
     struct strmap node_ports; /* port -> the Service that has it as a node port (the same) */
     struct strmap namespaces; /* how many ports each holds */
+    struct strmap host_ports; /* "PORT NAMESPACE" that was refused -> the grace's end, or 0 */
+    bool must_retry;          /* a Service of this round waits for the end of a grace period */
     struct informer *pods;    /* with HOST_PORT_INDEX */
 };
 void lb_ports_clear(struct lb_ports *p);

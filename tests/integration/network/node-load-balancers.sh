@@ -54,15 +54,6 @@ comes_to "a free port of the node port range is given" '\[30081\]$' published ea
 add_service later NodePort '{name: a, port: 80, nodePort: 30081}' 10.244.11.3 a1
 comes_to "it is withdrawn when it becomes a node port" '^\[\] \[\]$' published early
 comes_to "the node port leads to its own Service" '^client ' get router 10.1.0.11:30081
-api_apply /api/v1/namespaces/kube-system/serviceaccounts/default '{apiVersion: v1, kind: ServiceAccount, metadata: {name: default}}'
-api_apply /api/v1/namespaces/kube-system/pods/agent '{apiVersion: v1, kind: Pod, metadata: {name: agent},
-    spec: {nodeName: a1, containers: [{name: c, image: i, ports: [{containerPort: 80, hostPort: 9100}]}]}}'
-control_plane_kill "$MANAGER"
-start_manager # so that it knows the pod before the Service
-balancer host-port '{name: a, port: 9100}'
-comes_to "another namespace's host port is refused" 'TCP/9100 of the nodes is a host port' warnings host-port
-api_status '/api/v1/namespaces/kube-system/pods/agent?gracePeriodSeconds=0' -X DELETE >/dev/null
-comes_to "a host port is given once its pod is gone" '\[9100\]$' published host-port
 balancer younger '{name: a, port: 443}'
 comes_to "a free port is given" '\[443\]$' published younger
 

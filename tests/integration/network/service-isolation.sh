@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Services that collide with others or are very large fail alone, and load balancers give their addresses back.
-# suite: tier=full seconds=12 covers=kube-proxy,controller-manager/services,common/network
+# suite: tier=full seconds=18 covers=kube-proxy,controller-manager/services,common/network
 . "$(dirname "$0")/../../lib.sh"
 . "$(dirname "$0")/pod-network/machines.sh"
 
@@ -57,6 +57,18 @@ start_proxy a1
 a_new_service_works "after a restart"
 check_output "the older Service keeps a shared external IP across a restart" '^tenant ' get a1 10.1.0.200
 
+echo "-- host ports"
+address_of() { api_get "$SERVICES/$1" '.status.loadBalancer.ingress[0].ip'; }
+api_apply /api/v1/namespaces/kube-system/serviceaccounts/default '{apiVersion: v1, kind: ServiceAccount, metadata: {name: default}}'
+api_apply /api/v1/namespaces/kube-system/pods/agent '{apiVersion: v1, kind: Pod, metadata: {name: agent},
+    spec: {nodeName: a1, containers: [{name: c, image: i, ports: [{containerPort: 80, hostPort: 9100}]}]}}'
+start_manager --load-balancer-node-addresses # so that it knows the pod before the Service
+tenant host-port 9100 '' LoadBalancer
+comes_to "another namespace's host port is refused" 'TCP/9100 of the nodes is a host port' warnings host-port
+api_status '/api/v1/namespaces/kube-system/pods/agent?gracePeriodSeconds=0' -X DELETE >/dev/null
+comes_to "a host port is given once its pod is gone" 10.1.0.11 address_of host-port
+remove host-port
+
 echo "-- large objects"
 create_large services balancer ranges 2000 10000
 create_large endpoints endpoints ranges 2000
@@ -86,7 +98,6 @@ comes_to "the failure is not reported any more" '^\{\}$' failures
 check_empty "no Service was blamed" warnings web
 
 echo "-- the pool of addresses"
-address_of() { api_get "$SERVICES/$1" '.status.loadBalancer.ingress[0].ip'; }
 start_manager --load-balancer-ip-range=192.0.2.7/32
 tenant first 80 '' LoadBalancer
 comes_to "the first Service gets the only address" 192.0.2.7 address_of first
