@@ -1,7 +1,6 @@
 #include "common/http/microhttpd_listener.h"
 #include <assert.h>
 #include <poll.h>
-#include <stdatomic.h>
 #include "common/base/accept.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
@@ -12,7 +11,6 @@ struct microhttpd_listener {
     struct pollfd sockets[MICROHTTPD_SOCKETS_MAX];
     size_t count;
     pthread_t thread;
-    atomic_bool is_stopping;
 };
 
 static void accept_one(const struct microhttpd_listener *l, int listener)
@@ -31,12 +29,11 @@ static void *accept_clients(void *listener)
     struct microhttpd_listener *l = listener;
     for (;;) {
         poll(l->sockets, l->count, -1);
-        if (l->is_stopping)
-            return NULL;
         for (size_t i = 0; i < l->count; i++)
             if (l->sockets[i].revents)
                 accept_one(l, l->sockets[i].fd);
     }
+    return NULL;
 }
 
 static void free_listener(struct microhttpd_listener *l)
@@ -67,12 +64,4 @@ struct microhttpd_listener *microhttpd_listener_start(struct MHD_Daemon *daemon,
                                                       struct error **err)
 {
     return microhttpd_listener_start_all(daemon, &fd, 1, err);
-}
-
-void microhttpd_listener_stop(struct microhttpd_listener *listener)
-{
-    listener->is_stopping = true;
-    shutdown(listener->sockets[0].fd, SHUT_RDWR); /* ends the thread's poll() */
-    pthread_join(listener->thread, NULL);
-    free_listener(listener);
 }

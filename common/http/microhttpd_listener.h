@@ -18,5 +18,3 @@ struct microhttpd_listener *microhttpd_listener_start(struct MHD_Daemon *daemon,
 enum { MICROHTTPD_SOCKETS_MAX = 3 };
 struct microhttpd_listener *microhttpd_listener_start_all(struct MHD_Daemon *daemon, const int *fds,
                                                           size_t count, struct error **err);
-/* Also closes the sockets and stops the daemon. */
-void microhttpd_listener_stop(struct microhttpd_listener *listener);

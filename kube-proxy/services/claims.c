@@ -1,3 +1,6 @@
+/* Keeps a list of claims for each address and port, in the order in which the Services asked. The
+ * winner is the first one of the best rank. Losers stay in the list, so a change only concerns the
+ * Services in the lists that it touches. */
 #include "kube-proxy/services/claims.h"
 #include <netinet/in.h>
 #include <stdio.h>

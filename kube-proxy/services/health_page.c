@@ -1,3 +1,6 @@
+/* One thread accepts the clients of all sockets, which come and go with Services, and hands them to
+ * libmicrohttpd's thread. The library does not listen itself: it has only one socket, and spins
+ * when it runs out of descriptors. */
 #include "kube-proxy/services/health_page.h"
 #include <errno.h>
 #include <poll.h>
