@@ -194,6 +194,11 @@ static bool is_pods(const struct api_resource *r)
     return strcmp(r->api_version, "v1") == 0 && strcmp(r->resource, "pods") == 0;
 }
 
+static bool is_jobs(const struct api_resource *r)
+{
+    return strcmp(r->group, "batch") == 0 && strcmp(r->resource, "jobs") == 0;
+}
+
 static void empty_namespace(struct pass *p)
 {
     cleanup_resources struct api_resources resources = {0};
@@ -208,6 +213,10 @@ static void empty_namespace(struct pass *p)
     for (size_t i = 0; i < resources.count; i++)
         if (is_pods(&resources.items[i]) && deletable(&resources.items[i]))
             empty_resource(p, &resources.items[i]);
+    /* A Job can hold a failed pod until it is replaced, which the namespace no longer allows. */
+    for (size_t i = 0; i < resources.count && strmap_has(&p->finalizer_counts, JOB_TRACKING); i++)
+        if (is_jobs(&resources.items[i]) && deletable(&resources.items[i]))
+            delete_all(p, &resources.items[i]);
     if (p->has_pods || p->first_failure || strmap_has(&resources.failed_versions, "v1"))
         return; /* what pods may need while they end stays until they have */
     for (size_t i = 0; i < resources.count; i++) {

@@ -291,6 +291,18 @@ START_TEST(pods_go_first_and_the_end_of_the_last_wakes_the_controller)
 }
 END_TEST
 
+/* A Job keeps a failed pod until it has a replacement, which the namespace refuses. */
+START_TEST(jobs_go_with_the_pods_that_they_hold)
+{
+    struct cluster *c = new_cluster();
+    add(c, "batch/v1/jobs", "x/j", "{}");
+    add(c, PODS, "x/p", "{'metadata':{" ENDING ",'finalizers':['" JOB_TRACKING "']}}");
+    begin_namespace_deletion(c, "'kubernetes'");
+    ASSERT_SETTLES(c, {"batch/v1/jobs", "x/j", GONE}, {SECRETS, "x/s", KEPT});
+    cluster_free(c);
+}
+END_TEST
+
 static const struct {
     const char *failing, *reason;
 } obstacles[] = {
@@ -511,6 +523,7 @@ int main(void)
     tcase_add_loop_test(t, a_namespace_stays_while_a_request_about_it_fails, 0,
                         ARRAY_LEN(obstacles));
     tcase_add_loop_test(t, a_namespace_keeps_its_content_until_the_deletion_has_settled, 0, 2);
+    tcase_add_test(t, jobs_go_with_the_pods_that_they_hold);
     tcase_add_test(t, a_namespace_that_was_created_again_keeps_its_content);
     suite_add_tcase(s, t);
     t = tcase_create("pods and jobs");
