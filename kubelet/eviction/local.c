@@ -41,9 +41,9 @@ bool eviction_has_local_limits(const cJSON *pod)
 }
 
 /* What cannot be measured counts as being over its limit. */
-static char *unmeasurable(const struct volume_stats *v)
+static char *unmeasurable(const char *kind, const char *name, const char *obstacle)
 {
-    return mem_printf("Usage of volume \"%s\" has a limit and cannot be measured: %s. ", v->name, v->obstacle);
+    return mem_printf("Usage of %s \"%s\" has a limit and cannot be measured: %s. ", kind, name, obstacle);
 }
 
 static char *volume_over(const struct pod_stats *p)
@@ -59,7 +59,7 @@ static char *volume_over(const struct pod_stats *p)
                 return mem_printf("Usage of %s volume \"%s\" exceeds the limit \"%s\". ",
                                   volume_type_of(v)->eviction_name, name, limit);
             if (p->volumes[i].obstacle)
-                return unmeasurable(&p->volumes[i]);
+                return unmeasurable("volume", p->volumes[i].name, p->volumes[i].obstacle);
         }
     }
     return NULL;
@@ -81,7 +81,7 @@ static char *pod_over(const struct pod_stats *p)
     if (!any || pod_stats_ephemeral(p) <= (uint64_t)sum) {
         for (size_t i = 0; any && i < p->volume_count; i++)
             if (p->volumes[i].obstacle)
-                return unmeasurable(&p->volumes[i]);
+                return unmeasurable("volume", p->volumes[i].name, p->volumes[i].obstacle);
         return NULL;
     }
     cleanup_free char *text = eviction_amount(SIGNAL_NODEFS, sum);
@@ -95,13 +95,17 @@ static char *container_over(const struct pod_stats *p)
     cJSON_ArrayForEach(c, json_path(p->object->json, "spec.containers"))
     {
         const char *limit = storage_limit(c), *name = json_str_or(c, "name", "");
-        for (size_t i = 0; limit && i < p->container_count; i++)
-            if (strcmp(p->containers[i].name, name) == 0 &&
-                p->containers[i].rootfs_bytes + p->containers[i].log_bytes >
-                    (uint64_t)quantity_text_value(limit))
+        for (size_t i = 0; limit && i < p->container_count; i++) {
+            const struct container_stats *used = &p->containers[i];
+            if (strcmp(used->name, name) != 0)
+                continue;
+            if (used->rootfs_bytes + used->log_bytes > (uint64_t)quantity_text_value(limit))
                 return mem_printf(
                     "Container %s exceeded its local ephemeral storage limit \"%s\". ", name,
                     limit);
+            if (used->rootfs_obstacle)
+                return unmeasurable("container", name, used->rootfs_obstacle);
+        }
     }
     return NULL;
 }

@@ -52,6 +52,25 @@ bool mounted_at(const char *dir)
     return source != NULL;
 }
 
+void find_writable_layers(struct strmap *paths)
+{
+    FILE *f = setmntent("/proc/self/mounts", "r");
+    struct mntent e;
+    char line[8192];
+    while (f && getmntent_r(f, &e, line, sizeof(line))) {
+        const char *task = strstr(e.mnt_dir, "/io.containerd.runtime.v2.task/k8s.io/");
+        const char *id = task ? strchr(strchr(task + 1, '/') + 1, '/') + 1 : NULL;
+        const char *upper = id ? strstr(e.mnt_opts, ",upperdir=/") : NULL;
+        if (!upper || strcmp(strchrnul(id, '/'), "/rootfs") != 0)
+            continue;
+        upper = strchr(upper, '/');
+        cleanup_free char *key = mem_strndup(id, strcspn(id, "/"));
+        free(strmap_put(paths, key, mem_strndup(upper, strcspn(upper, ","))));
+    }
+    if (f)
+        endmntent(f);
+}
+
 bool bind_as_slave(const char *from, const char *to)
 {
     struct mount_attr slave = {.propagation = MS_SLAVE};

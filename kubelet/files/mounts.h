@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include "common/base/error.h"
+#include "common/base/strmap.h"
 
 /* Its name in the table of mounts; caller frees. */
 char *mount_point_name(const char *dir);
@@ -11,6 +12,9 @@ bool is_mount_point(const char *dir); /* of another file system than its parent'
 bool mounted_at(const char *dir);
 /* What is mounted there, such as a device, or NULL. The caller frees it. */
 char *mount_source_at(const char *dir);
+/* Adds the directories that containerd's running containers write to, by container ID, if they are
+ * on overlayfs. The caller frees the values. */
+void find_writable_layers(struct strmap *paths);
 /* A recursive bind that follows the mounts below `from`, but never changes them. Fails before
  * Linux 5.12. */
 bool bind_as_slave(const char *from, const char *to);

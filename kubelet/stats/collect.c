@@ -8,6 +8,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "kubelet/files/mounts.h"
 #include "kubelet/kubelet.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/stats/stats.h"
@@ -53,6 +54,32 @@ static void add_layers(struct kubelet *k, struct node_stats *s)
         }
     }
     writable_layers_free(layers, n);
+}
+
+/* containerd reports nothing for a layer that has a path longer than PATH_MAX, or that is new. */
+static void measure_unreported_layers(struct node_stats *s, bool (*on_disk)(const cJSON *pod))
+{
+    struct strmap paths = {0};
+    bool has_paths = false;
+    for (struct pod_stats *p = s->items; p < s->items + s->count; p++) {
+        for (size_t i = 0; i < p->container_count && (!on_disk || on_disk(p->object->json)); i++) {
+            struct container_stats *c = &p->containers[i];
+            if (c->rootfs_inodes)
+                continue;
+            if (!has_paths)
+                find_writable_layers(&paths);
+            has_paths = true;
+            const char *path = strmap_get(&paths, c->id);
+            if (!path)
+                continue;
+            struct tree_usage usage = pod_stats_measure_tree(p, path);
+            c->has_rootfs = true;
+            c->rootfs_bytes = usage.bytes;
+            c->rootfs_inodes = usage.inodes;
+            c->rootfs_obstacle = *usage.obstacle ? mem_strdup(usage.obstacle) : NULL;
+        }
+    }
+    strmap_clear(&paths, free);
 }
 
 static void measure_logs(struct pod_stats *p, struct container_stats *c)
@@ -217,8 +244,10 @@ void stats_collect_some(struct kubelet *k, unsigned what, bool (*on_disk)(const 
         out->count++;
     }
     pods_free_list(list);
-    if (what & STATS_DISK)
+    if (what & STATS_DISK) {
         add_layers(k, out);
+        measure_unreported_layers(out, on_disk);
+    }
 }
 
 void stats_clear(struct node_stats *s)
@@ -229,6 +258,7 @@ void stats_clear(struct node_stats *s)
             free(p->containers[c].name);
             free(p->containers[c].id);
             free(p->containers[c].image);
+            free(p->containers[c].rootfs_obstacle);
             free(p->containers[c].m.details);
         }
         for (size_t v = 0; v < p->volume_count; v++) {

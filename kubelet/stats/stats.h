@@ -39,6 +39,7 @@ struct container_stats {
     struct measured m;
     bool has_rootfs;
     uint64_t rootfs_bytes, rootfs_inodes; /* what the container wrote */
+    char *rootfs_obstacle;                /* as in struct tree_usage, or NULL */
     uint64_t log_bytes, log_inodes;
 };
 struct volume_stats {

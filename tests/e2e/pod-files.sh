@@ -33,12 +33,18 @@ check "a pod writes beyond its limit at the bottom of a deep tree" pod hides 60M
 check "a pod with a deep tree stays below its limit" pod deep 60Mi "$DIG"
 check "a pod has a wide directory, and one file under many names" pod wide 10Mi \
     "seq 20000 | xargs touch && head -c 2000000 /dev/zero >big && for i in 1 2 3 4 5 6 7 8; do ln big big\$i; done"
+check "a pod writes beyond its limit deep in its container's layer" kn run layer --image="$BUSYBOX" --override-type=strategic \
+    --overrides='{"spec": {"nodeName": "'$HOST'",
+        "containers": [{"name": "layer", "resources": {"limits": {"ephemeral-storage": "60Mi"}}}]}}' \
+    -- sh -c "cd /tmp && $DIG && head -c 70000000 /dev/zero >&3; exec sleep 1000"
 check "a bystander exceeds its limit" pod bystander 1Mi 'head -c 2000000 /dev/zero >file'
 
 for name in bystander hides; do
     check "the pod $name is evicted" eventually 90 output_matches '^Evicted Usage of EmptyDir volume "v" exceeds the limit' \
         field $name '{.status.reason} {.status.message}'
 done
+check "the pod with the deep layer is evicted" eventually 90 output_matches '^Evicted .*exceeds the total limit of containers 60Mi' \
+    field layer '{.status.reason} {.status.message}'
 check "the pods below their limits are ready" kn wait pod/deep pod/wide --for=condition=Ready --timeout=$((60 * PATIENCE))s
 check "every level of the deep tree is counted" eventually 60 output_matches '^5003$' volume_stat deep inodesUsed
 check "hard links are counted once" eventually 60 output_matches '^20002$' volume_stat wide inodesUsed
