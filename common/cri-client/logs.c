@@ -1,17 +1,16 @@
 /* Reads container logs for `kubectl logs`: parses CRI lines, joins partial ones and applies the
- * tail, since and byte limits. A follower blocks its thread on inotify; when the log is rotated
+ * tail, since and byte limits. A follower waits in log_reader.c; when the log is rotated
  * (kubelet/garbage/logs.c) it drains the old file before it turns to the new one. */
 #include "common/cri-client/logs.h"
+#include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/cri-client/log_reader.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
-#include <pthread.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <sys/inotify.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #define CHUNK    (32 * 1024)
@@ -103,6 +102,54 @@ size_t log_filter_feed(struct log_filter *f, const char *data, size_t len, struc
     return used;
 }
 
+/* A FIFO or a device in a log's place is not waited for. */
+static int open_log(const char *path)
+{
+    struct stat st;
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0 || (fstat(fd, &st) == 0 && S_ISREG(st.st_mode)))
+        return fd;
+    close(fd);
+    errno = EINVAL;
+    return -1;
+}
+
+struct file_read {
+    int fd;
+    struct iovec into;
+    off_t at;
+    ssize_t result;
+};
+
+static void read_from_disk(void *arg)
+{
+    struct file_read *r = arg;
+    r->result = preadv(r->fd, &r->into, 1, r->at);
+}
+
+/* As pread(). A fiber first lets the others run, and leaves waiting for the disk to a helper thread. */
+static ssize_t read_at(int fd, void *out, size_t max, off_t at)
+{
+    struct file_read r = {fd, {out, max}, at, -1};
+    if (fiber_current()) {
+        fiber_wake(fiber_current());
+        fiber_suspend(NULL, 0, INT64_MAX);
+    }
+    if (fiber_is_cancelled())
+        return -1;
+    ssize_t cached = preadv2(fd, &r.into, 1, at, RWF_NOWAIT);
+    if (cached == (ssize_t)max)
+        return cached;
+    struct stat st;
+    if (cached < 0 ? errno == EAGAIN : fstat(fd, &st) == 0 && at + cached < st.st_size)
+        fiber_call_blocking(read_from_disk, &r, INT64_MAX);
+    else if (cached < 0) /* the file system cannot tell */
+        read_from_disk(&r);
+    else
+        r.result = cached;
+    return r.result;
+}
+
 int64_t log_tail_offset(int fd, int64_t lines)
 {
     off_t end = lseek(fd, 0, SEEK_END);
@@ -110,13 +157,13 @@ int64_t log_tail_offset(int fd, int64_t lines)
         return 0;
     if (lines == 0)
         return end;
-    char block[4096];
+    char block[CHUNK];
     off_t at = end;
     int64_t found = 0;
     while (at > 0) {
         size_t n = at < (off_t)sizeof(block) ? (size_t)at : sizeof(block);
         at -= (off_t)n;
-        if (pread(fd, block, n, at) != (ssize_t)n)
+        if (read_at(fd, block, n, at) != (ssize_t)n)
             return 0;
         for (size_t i = n; i-- > 0;) {
             if (block[i] != '\n' || at + (off_t)i == end - 1) /* the last line's own end does not begin one */
@@ -130,7 +177,7 @@ int64_t log_tail_offset(int fd, int64_t lines)
 
 void logs_tail(const char *path, int64_t lines, size_t max_bytes, struct buf *out)
 {
-    cleanup_close int fd = path && *path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    cleanup_close int fd = path && *path ? open_log(path) : -1;
     if (fd < 0)
         return;
     struct log_filter f = {.options = {.tail_lines = lines, .limit_bytes = -1}};
@@ -150,98 +197,21 @@ void logs_tail(const char *path, int64_t lines, size_t max_bytes, struct buf *ou
 
 /* --- followers --- */
 
-struct log_reader {
-    struct log_reader *next;
-    const char *container_id; /* while it follows */
-    int wake;                 /* eventfd */
-    bool ended, cancelled;    /* guarded by readers_lock */
-};
-static struct log_reader *readers; /* all that follow now; guarded by readers_lock */
-static pthread_mutex_t readers_lock = PTHREAD_MUTEX_INITIALIZER;
-
-struct log_reader *log_reader_new(void)
-{
-    struct log_reader *r = mem_alloc(sizeof(*r));
-    r->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    return r;
-}
-
-void log_reader_free(struct log_reader *r)
-{
-    if (r->wake >= 0)
-        close(r->wake);
-    free(r);
-}
-
-static void wake(struct log_reader *r)
-{
-    uint64_t one = 1;
-    ssize_t n = write(r->wake, &one, sizeof(one));
-    (void)n; /* a counter that is full wakes as well */
-}
-
-void log_reader_cancel(struct log_reader *r)
-{
-    pthread_mutex_lock(&readers_lock);
-    r->cancelled = true;
-    wake(r);
-    pthread_mutex_unlock(&readers_lock);
-}
-
-void logs_container_ended(const char *container_id)
-{
-    pthread_mutex_lock(&readers_lock);
-    for (struct log_reader *r = readers; r; r = r->next) {
-        if (strcmp(r->container_id, container_id) == 0) {
-            r->ended = true;
-            wake(r);
-        }
-    }
-    pthread_mutex_unlock(&readers_lock);
-}
-
-static void follow_begin(struct log_reader *r, const char *id)
-{
-    pthread_mutex_lock(&readers_lock);
-    r->container_id = id;
-    r->next = readers;
-    readers = r;
-    pthread_mutex_unlock(&readers_lock);
-}
-
-static void follow_end(struct log_reader *r)
-{
-    pthread_mutex_lock(&readers_lock);
-    for (struct log_reader **p = &readers; *p; p = &(*p)->next) {
-        if (*p == r) {
-            *p = r->next;
-            break;
-        }
-    }
-    pthread_mutex_unlock(&readers_lock);
-}
-
-static bool is_cancelled(struct log_reader *r, bool *ended)
-{
-    pthread_mutex_lock(&readers_lock);
-    bool c = r->cancelled;
-    *ended = r->ended;
-    pthread_mutex_unlock(&readers_lock);
-    return c;
-}
-
-/* Reads to the end of the file; false when the reader left, the limit was reached or it was cancelled. */
-static bool pump(struct log_reader *r, int fd, struct log_filter *f, struct buf *rest,
+/* Reads from *at to the end of the file; false when the reader left, the limit was reached or it was cancelled. */
+static bool pump(struct log_reader *r, int fd, off_t *at, struct log_filter *f, struct buf *rest,
                  bool (*write_out)(void *, const void *, size_t), void *userdata)
 {
     for (;;) {
-        bool ended;
-        if (is_cancelled(r, &ended))
+        if (log_reader_wait(r, 0, 0) & LOG_CANCELLED)
             return false;
         buf_reserve(rest, CHUNK);
-        ssize_t n = read(fd, rest->data + rest->len, CHUNK);
-        if (n <= 0)
-            return n == 0 || errno == EINTR;
+        ssize_t n = read_at(fd, rest->data + rest->len, CHUNK, *at);
+        if (n <= 0) {
+            if (!rest->len) /* a follower may be idle for long */
+                buf_free(rest);
+            return n == 0;
+        }
+        *at += n;
         rest->len += (size_t)n;
         rest->data[rest->len] = '\0';
         size_t used = 0, step;
@@ -268,89 +238,45 @@ static bool was_rotated(int fd, const char *path)
     return fstat(fd, &a) == 0 && stat(path, &b) == 0 && (a.st_ino != b.st_ino || a.st_dev != b.st_dev);
 }
 
-/* Takes what inotify tells. True when the runtime has closed the file `wd`. */
-static bool take_events(int watch, int wd)
-{
-    bool closed = false;
-    _Alignas(struct inotify_event) char events[4096];
-    ssize_t n;
-    while ((n = read(watch, events, sizeof(events))) > 0) {
-        for (char *at = events; at < events + n;) {
-            const struct inotify_event *e = (const struct inotify_event *)at;
-            closed = closed || (e->wd == wd && (e->mask & IN_CLOSE_WRITE));
-            at += sizeof(*e) + e->len;
-        }
-    }
-    return closed;
-}
-
-/* A line may still be on its way into a file that was moved away: the runtime closes it when it has none left. */
-static void await_close(int watch, int wd)
-{
-    enum { LONGEST_MS = 500 };
-    for (int64_t end = time_monotonic_ms() + LONGEST_MS, now; (now = time_monotonic_ms()) < end;) {
-        struct pollfd p = {.fd = watch, .events = POLLIN};
-        if (poll(&p, 1, (int)(end - now)) > 0 && take_events(watch, wd))
-            return;
-    }
-}
-
 bool logs_read(struct log_reader *r, const char *path, const char *container_id, const struct log_options *o,
                bool (*still_running)(void *userdata), bool (*write_out)(void *userdata, const void *p, size_t n),
                void *userdata, struct error **err)
 {
-    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
+    cleanup_close int fd = open_log(path);
     if (fd < 0) {
         error_set_errno(err, errno, "failed to try resolving symlinks in path \"%s\"", path);
         return false;
     }
     struct log_filter f = {.options = *o};
     cleanup_buf struct buf rest = {0};
-    lseek(fd, log_tail_offset(fd, o->tail_lines), SEEK_SET);
+    off_t at = log_tail_offset(fd, o->tail_lines);
     if (!o->follow) {
-        pump(r, fd, &f, &rest, write_out, userdata);
+        pump(r, fd, &at, &f, &rest, write_out, userdata);
         return true;
     }
-    cleanup_free char *dir = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
-    /* The kernel gives a user 128 watchers by default: who comes later looks now and then. */
-    enum { LOOK_MS = 250 };
-    cleanup_close int watch = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
-    int wd = watch < 0 ? -1 : inotify_add_watch(watch, path, IN_MODIFY | IN_CLOSE_WRITE);
-    bool told = wd >= 0 && inotify_add_watch(watch, dir, IN_CREATE | IN_MOVED_TO) >= 0;
-    follow_begin(r, container_id);
-    bool ended = !still_running(userdata); /* after joining the followers, so that its end cannot be missed */
-    bool closed = false;
-    for (;;) {
-        if (!pump(r, fd, &f, &rest, write_out, userdata))
+    enum { CLOSE_WAIT_MS = 500, RECHECK_MS = 5000 };
+    log_reader_watch(r, path, container_id);
+    bool ended = !still_running(userdata);
+    while (pump(r, fd, &at, &f, &rest, write_out, userdata)) {
+        int next = was_rotated(fd, path) ? open_log(path) : -1;
+        if (next >= 0) {
+            /* A line may still be on its way into the old file: the runtime closes it when it has none left. */
+            log_reader_wait(r, LOG_CLOSED | LOG_ENDED, ended ? 0 : CLOSE_WAIT_MS);
+            bool more = pump(r, fd, &at, &f, &rest, write_out, userdata);
+            close(fd);
+            fd = next;
+            at = 0;
+            rest.len = 0;
+            if (!more)
+                break;
+            log_reader_watch(r, path, container_id);
+        } else if (ended) {
             break;
-        if (was_rotated(fd, path)) {
-            int next = open(path, O_RDONLY | O_CLOEXEC);
-            if (next >= 0) {
-                if (!closed && !ended)
-                    await_close(watch, wd);
-                bool more = pump(r, fd, &f, &rest, write_out, userdata);
-                close(fd);
-                fd = next;
-                rest.len = 0;
-                closed = false;
-                wd = inotify_add_watch(watch, path, IN_MODIFY | IN_CLOSE_WRITE);
-                if (!more)
-                    break;
-                continue;
-            }
+        } else {
+            unsigned events = log_reader_wait(r, LOG_CHANGED | LOG_ENDED, RECHECK_MS);
+            /* A container can also disappear without anybody having seen it exit. */
+            ended = (events & LOG_ENDED) || (!(events & LOG_CHANGED) && !still_running(userdata));
         }
-        if (ended)
-            break;
-        struct pollfd p[2] = {{.fd = watch, .events = POLLIN}, {.fd = r->wake, .events = POLLIN}};
-        if (poll(p, 2, told ? -1 : LOOK_MS) < 0 && errno != EINTR)
-            break;
-        closed = take_events(watch, wd) || closed;
-        uint64_t count;
-        ssize_t n = read(r->wake, &count, sizeof(count));
-        (void)n;
-        if (is_cancelled(r, &ended))
-            break;
     }
-    follow_end(r);
     return true;
 }

@@ -1,11 +1,13 @@
 /* Routes the requests to the kubelet's API once auth.c has allowed them; exec, attach and
- * port-forward go to stream.c. The single I/O thread must not block, so access reviews, stats and
- * log readers run on two pools of the server's own, apart from the one that syncs pods. */
+ * port-forward go to stream.c. The single I/O thread must not block, so access reviews and stats
+ * run on a pool of the server's own, apart from the one that syncs pods, and logs are sessions. */
 #include "kubelet/server/server.h"
 #include "common/program/component.h"
 #include "common/http/httpd.h"
+#include "common/http/httpd_waiting.h"
 #include "common/json/json.h"
 #include "common/base/address.h"
+#include "common/base/fiber.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/number.h"
@@ -17,21 +19,21 @@
 #include "kubelet/pod/pod.h"
 #include "kubelet/server/auth.h"
 #include "kubelet/server/pod_lists.h"
+#include "kubelet/server/session.h"
 #include "kubelet/server/sockets.h"
 #include "kubelet/server/stream.h"
 #include "kubelet/stats/stats.h"
 #include "kubelet/server/node_logs.h"
-#include <stdatomic.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
 
 /* What waits for clients, or for the API on their behalf, never holds a thread that pods need. */
-static struct pool *answering, *reading_logs;
+static struct pool *answering;
+static struct pool *listing_sockets; /* which whoever may read a pod's log can keep busy */
 static struct pool *reading_node_logs; /* NULL: they are not served */
 static bool node_log_queries, debugging_handlers;
-enum { ANSWERING_MAX = 64, LOGS_MAX = 1024 };
-static atomic_int logs_read_now;
+enum { ANSWERING_MAX = 64 };
 #define NO_SUCH_ROUTE "404: Page Not Found" /* below a path that exists */
 
 static void reply_text(struct httpd_request *r, int status, const char *text)
@@ -59,7 +61,6 @@ static void log_request_free(struct log_request *j)
     free(j->path);
     free(j->container_id);
     free(j);
-    atomic_fetch_sub(&logs_read_now, 1);
 }
 
 static void reader_left(void *userdata)
@@ -104,10 +105,12 @@ static void serve_log(void *arg)
         log_request_free(j);
         return;
     }
-    j->stream = httpd_stream_start(j->request, 200, "text/plain", 256 * 1024, reader_left, j);
+    j->stream = httpd_stream_start(j->request, 200, "text/plain", 64 * 1024, reader_left, j);
     cleanup_error struct error *failure = NULL;
     if (!logs_read(j->reader, j->path, j->container_id, &j->options, container_runs, write_log, j, &failure))
         log_warn("Could not read a log", "path", j->path, "err", error_message(failure));
+    if (fiber_is_cancelled())
+        httpd_stream_cut_off(j->stream);
     httpd_stream_end(j->stream);
     log_request_free(j);
 }
@@ -232,11 +235,6 @@ static void container_logs(struct kubelet *k, struct httpd_request *r, const cha
         reply_text(r, code, why);
         return;
     }
-    if (atomic_fetch_add(&logs_read_now, 1) >= LOGS_MAX) {
-        atomic_fetch_sub(&logs_read_now, 1);
-        reply_text(r, 429, "too many logs are being read on this node");
-        return;
-    }
     struct log_request *j = mem_alloc(sizeof(*j));
     j->k = k;
     j->request = r;
@@ -245,7 +243,8 @@ static void container_logs(struct kubelet *k, struct httpd_request *r, const cha
     j->path = mem_strdup(path);
     j->container_id = mem_strdup(id);
     j->pod = pod_ref(p);
-    pool_run(reading_logs, serve_log, j);
+    if (!session_start(SESSION_LOG, p, r, serve_log, j))
+        log_request_free(j);
 }
 
 /* --- resource usage: collected on a thread that may block --- */
@@ -354,7 +353,7 @@ static bool dispatch_debugging(struct kubelet *k, struct httpd_request *r)
     if (strncmp(path, "/containerLogs/", 15) == 0)
         container_logs(k, r, path + 15);
     else if (strncmp(path, "/podSockets/", 12) == 0)
-        pool_run(answering, serve_sockets, mem_dup(&(struct asked){k, r}, sizeof(struct asked)));
+        pool_run(listing_sockets, serve_sockets, mem_dup(&(struct asked){k, r}, sizeof(struct asked)));
     else if (same_text(path, "/runningpods/"))
         pool_run(answering, serve_running_pods, mem_dup(&(struct asked){k, r}, sizeof(struct asked)));
     else if (reading_node_logs && strncmp(path, "/logs/", 6) == 0)
@@ -501,7 +500,7 @@ bool server_start_read_only(struct kubelet *k, const struct server_options *o, s
 {
     auth = server_auth_new(k, o->anonymous);
     answering = pool_new(ANSWERING_MAX);
-    reading_logs = pool_new(LOGS_MAX);
+    listing_sockets = pool_new(4);
     reading_node_logs = o->node_logs ? pool_new(4) : NULL;
     node_log_queries = o->node_log_queries;
     debugging_handlers = !o->no_debugging;

@@ -1,24 +1,22 @@
 /* /exec/<namespace>/<pod>[/<uid>]/<container>, /attach/... and /run/... alike, /portForward/<namespace>/<pod>[/<uid>].
  *
- * Each runs on a thread of its own, not on the pool's: pods that are exec'ed into without end must never keep the kubelet
- * from its work, so there is a limit of their own, too. */
+ * Each is a session (session.h), so it runs on a fiber and must not block. */
 #include "kubelet/server/stream.h"
 #include "common/json/json.h"
-#include "common/base/log.h"
+#include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/http/tunnel.h"
 #include "common/pod/port_list.h"
+#include "kubelet/cri/long_call.h"
 #include "kubelet/pod/pod.h"
+#include "kubelet/server/session.h"
 #include "common/http/tunnel_translation.h"
 #include <pthread.h>
-#include <stdatomic.h>
 #include <string.h>
 #include <strings.h>
 
-enum { STREAMS_MAX = 256, STACK_SIZE = 512 * 1024, COMMAND_MAX = 4096 };
+enum { COMMAND_MAX = 4096 };
 enum { PORTS_MAX = 128 }; /* each takes two of a WebSocket's 256 channels */
-
-static atomic_int running;
 
 enum stream_kind { STREAM_EXEC, STREAM_ATTACH, STREAM_PORT_FORWARD, STREAM_RUN };
 
@@ -27,6 +25,7 @@ struct stream {
     struct httpd_request *request;
     enum stream_kind kind;
     char *path; /* what follows the kind, cut into the following */
+    struct pod *target; /* NULL: there is no such pod */
     const char *ns, *pod, *uid, *container; /* uid may be NULL; container is for exec and attach */
     struct cri_stream streams;              /* for exec and attach */
     struct tunnel_codec *codec;             /* NULL: the runtime knows the client's protocol */
@@ -35,6 +34,7 @@ struct stream {
 static void stream_free(struct stream *s)
 {
     translation_free(s->codec);
+    pod_unref(s->target);
     free(s->path);
     free(s);
 }
@@ -115,7 +115,7 @@ static bool read_ports(const struct stream *s, int32_t *ports, size_t *count, st
 /* The id of the running container, or of the sandbox. The caller's; NULL with an error. */
 static char *find_target(struct stream *s, struct error **err)
 {
-    cleanup_pod struct pod *p = pods_find(s->kubelet, s->ns, s->pod);
+    struct pod *p = s->target;
     if (!p || (s->uid && strcmp(s->uid, p->uid) != 0)) {
         error_set(err, 404, "NotFound", p ? "pod not found" : "pod does not exist");
         return NULL;
@@ -197,10 +197,25 @@ static void make_runtime_tls(void)
     runtime_tls = tls_client_new(NULL, NULL, NULL, true);
 }
 
+struct url_request {
+    struct stream *stream;
+    struct error **err;
+    char *url;
+};
+
+static void request_url(void *arg)
+{
+    struct url_request *j = arg;
+    j->url = ask_runtime(j->stream, j->err);
+}
+
 static struct tunnel *open_tunnel(struct stream *s, struct error **err)
 {
     read_options(s);
-    cleanup_free char *url = ask_runtime(s, err);
+    struct url_request asked = {s, err, NULL};
+    if (!fiber_call_blocking(request_url, &asked, INT64_MAX)) /* the runtime answers without the container's help */
+        error_setf(err, "the request was cancelled");
+    cleanup_free char *url = asked.url;
     if (!url)
         return NULL;
     char *host = strstr(url, "://"), *slash = host ? strchr(host + 3, '/') : NULL;
@@ -215,28 +230,61 @@ static struct tunnel *open_tunnel(struct stream *s, struct error **err)
     return tunnel_open(s->request, &target, err);
 }
 
+struct command_wait {
+    pthread_mutex_t lock;
+    struct fiber *fiber;
+    bool is_done;
+};
+
+static void command_done(void *arg)
+{
+    struct command_wait *w = arg;
+    pthread_mutex_lock(&w->lock);
+    w->is_done = true;
+    fiber_wake(w->fiber);
+    pthread_mutex_unlock(&w->lock);
+}
+
+static void wait_for_command(struct command_wait *w, struct cri_long_call *call)
+{
+    pthread_mutex_lock(&w->lock);
+    while (!w->is_done) {
+        pthread_mutex_unlock(&w->lock);
+        if (fiber_is_cancelled())
+            cri_long_call_cancel(call);
+        fiber_suspend(NULL, 0, INT64_MAX);
+        pthread_mutex_lock(&w->lock);
+    }
+    pthread_mutex_unlock(&w->lock);
+}
+
 /* /run: the words of `cmd` are separated by single spaces, without quoting. */
 static void run_command(struct stream *s, struct error **err)
 {
     cleanup_free char *id = find_target(s, err);
+    if (!id)
+        return;
     const char *given = httpd_query(s->request, "cmd"), *command = given ? given : "";
     cleanup_free char *words = mem_strdup(command);
-    cleanup_free const char **argv = mem_alloc((strlen(words) + 1) * sizeof(*argv));
-    size_t count = 0;
+    cleanup_json cJSON *argv = cJSON_CreateArray();
     for (char *rest = words; rest;)
-        argv[count++] = strsep(&rest, " ");
-    cleanup_buf struct buf output = {0};
-    int code = 0;
-    if (!id || !cri_exec_sync(&s->kubelet->cri, id, argv, count, 0, &output, &code, err))
-        return;
-    cleanup_free char *failure = mem_printf("command '%s' exited with %d: %s", command, code, buf_str(&output));
-    if (code)
+        json_append_str(argv, strsep(&rest, " "));
+    struct command_wait wait = {PTHREAD_MUTEX_INITIALIZER, fiber_current(), false};
+    struct cri_long_call call = {.done = command_done, .userdata = &wait};
+    cri_start_exec(&s->kubelet->cri, id, argv, 0, &call);
+    wait_for_command(&wait, &call);
+    const char *output = buf_str(&call.output);
+    cleanup_free char *failure = mem_printf("command '%s' exited with %d: %s", command, call.exit_code, output);
+    if (call.failure)
+        error_set(err, call.failure->code, "", "%s", error_message(call.failure));
+    else if (call.exit_code)
         reply_text(s->request, 500, failure);
     else
-        httpd_reply(s->request, 200, output.len ? "application/json" : "text/plain", buf_str(&output), output.len);
+        httpd_reply(s->request, 200, call.output.len ? "application/json" : "text/plain", output, call.output.len);
+    cri_long_call_clear(&call);
 }
 
-static void *run_stream_tunnel(void *arg)
+static void run_stream(void *arg)
 {
     struct stream *s = arg;
     cleanup_error struct error *err = NULL;
@@ -248,20 +296,6 @@ static void *run_stream_tunnel(void *arg)
     if (err)
         reply_failure(s->request, err);
     stream_free(s);
-    atomic_fetch_sub(&running, 1);
-    return NULL;
-}
-
-static bool start_thread(struct stream *s)
-{
-    pthread_attr_t attr;
-    pthread_attr_init(&attr);
-    pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-    pthread_attr_setstacksize(&attr, STACK_SIZE);
-    pthread_t thread;
-    int rc = pthread_create(&thread, &attr, run_stream_tunnel, s);
-    pthread_attr_destroy(&attr);
-    return rc == 0;
 }
 
 static struct stream *parse_path(const char *path)
@@ -300,17 +334,10 @@ bool stream_serve(struct kubelet *k, struct httpd_request *r)
         return false;
     s->kubelet = k;
     s->request = r;
-    if (atomic_fetch_add(&running, 1) >= STREAMS_MAX) {
-        atomic_fetch_sub(&running, 1);
-        reply_text(r, 429, "too many streams are open on this node");
+    s->target = pods_find(k, s->ns, s->pod);
+    if (!s->target)
+        run_stream(s); /* it fails without waiting */
+    else if (!session_start(SESSION_STREAM, s->target, r, run_stream, s))
         stream_free(s);
-        return true;
-    }
-    if (!start_thread(s)) {
-        atomic_fetch_sub(&running, 1);
-        log_error("No thread for a stream");
-        reply_text(r, 500, "cannot start a thread");
-        stream_free(s);
-    }
     return true;
 }

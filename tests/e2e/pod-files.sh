@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Pods whose volumes are very deep or wide, beside a bystander: limits are enforced, usage is reported, and deletion completes.
-# suite: tier=full seconds=40 needs=cluster covers=kubelet
+# suite: tier=full seconds=20 needs=cluster covers=kubelet
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/kubelet-flags.sh
 test_namespace e2e-pod-files

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "common/base/buf.h"
 #include "common/base/mem.h"
@@ -183,6 +184,20 @@ static void append(const char *path, const char *text)
     ck_assert_int_eq(write(fd, text, strlen(text)), strlen(text));
 }
 
+START_TEST(a_fifo_is_no_log)
+{
+    char dir[] = "/tmp/skiff-logs-XXXXXX";
+    ck_assert(mkdtemp(dir) && chdir(dir) == 0 && mkfifo("0.log", 0600) == 0);
+    struct follower f = {.lock = PTHREAD_MUTEX_INITIALIZER, .reader = log_reader_new()};
+    const struct log_options o = {.tail_lines = -1, .limit_bytes = -1};
+    ck_assert(!logs_read(f.reader, "./0.log", "c1", &o, runs, take, &f, NULL));
+    logs_tail("./0.log", 3, 8, &f.got);
+    ck_assert_uint_eq(f.got.len, 0);
+    log_reader_free(f.reader);
+    ck_assert(unlink("0.log") == 0 && rmdir(dir) == 0);
+}
+END_TEST
+
 START_TEST(following)
 {
     char dir[] = "/tmp/skiff-logs-XXXXXX";
@@ -275,6 +290,7 @@ int main(void)
     tcase_add_test(t, streams_apart);
     tcase_add_test(t, tail);
     tcase_add_test(t, following);
+    tcase_add_test(t, a_fifo_is_no_log);
     tcase_add_test(t, mutations);
     suite_add_tcase(s, t);
     return suite_run(s);
