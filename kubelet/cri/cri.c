@@ -568,23 +568,6 @@ void cri_read_exec_response(const Runtime__V1__ExecSyncResponse *answer, struct 
     *exit_code = answer->exit_code;
 }
 
-bool cri_exec_sync(const struct cri *c, const char *id, const char *const *argv, size_t argc, int64_t timeout_seconds,
-                   struct buf *output, int *exit_code, struct error **err)
-{
-    Runtime__V1__ExecSyncRequest request = RUNTIME__V1__EXEC_SYNC_REQUEST__INIT;
-    request.container_id = (char *)id;
-    request.cmd = (char **)argv;
-    request.n_cmd = argc;
-    request.timeout = timeout_seconds;
-    /* The runtime itself ends the command after its timeout; ours only guards against a runtime that hangs. */
-    int64_t timeout_ms = timeout_seconds ? timeout_seconds * 1000 + 10000 : 0;
-    cleanup_answer Runtime__V1__ExecSyncResponse *answer = call_runtime(
-        c, "RuntimeService/ExecSync", &request, DESCRIPTOR(exec_sync), timeout_ms, err);
-    if (answer)
-        cri_read_exec_response(answer, output, exit_code);
-    return answer != NULL;
-}
-
 static Runtime__V1__ImageStatusResponse *image_status(const struct cri *c, const char *image, bool verbose,
                                                       struct error **err)
 {

@@ -89,10 +89,7 @@ void cri_end_forgotten_task(const struct cri *c, const char *id);
 bool cri_remove_container(const struct cri *c, const char *id, struct error **err);
 bool cri_update_resources(const struct cri *c, const char *id, cri_resources *resources,
                           struct error **err);
-/* Output (stdout, then stderr) is appended, at most some 16 KB of it. A timeout is error 504. */
-bool cri_exec_sync(const struct cri *c, const char *id, const char *const *argv, size_t argc,
-                   int64_t timeout_seconds, struct buf *output, int *exit_code, struct error **err);
-/* The part of that which reads the response. */
+/* Appends a command's stdout, then its stderr, at most 16 KiB of each. */
 void cri_read_exec_response(const Runtime__V1__ExecSyncResponse *answer, struct buf *output,
                             int *exit_code);
 
