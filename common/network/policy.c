@@ -6,7 +6,6 @@
 #include <string.h>
 #include "common/api/selector_indexed.h"
 #include "common/base/sort.h"
-#include "common/base/text.h"
 #include "common/json/json.h"
 #include "common/json/json_shared.h"
 #include "common/base/mem.h"
@@ -319,9 +318,11 @@ static bool may_configure_network(const cJSON *containers)
     cJSON_ArrayForEach (container, containers) {
         if (json_bool(container, "securityContext.privileged", false))
             return true;
-        cJSON_ArrayForEach (added, json_path(container, "securityContext.capabilities.add"))
-            if (cJSON_IsString(added) && one_of(added->valuestring, "NET_ADMIN,CAP_NET_ADMIN,ALL"))
+        cJSON_ArrayForEach (added, json_path(container, "securityContext.capabilities.add")) {
+            const char *name = cJSON_IsString(added) ? added->valuestring : "";
+            if (strcasestr(name, "NET_ADMIN") || strcasecmp(name, "ALL") == 0)
                 return true;
+        }
     }
     return false;
 }

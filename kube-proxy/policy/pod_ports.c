@@ -108,6 +108,7 @@ bool pod_ports_update(struct strmap *ports, struct error **err)
             port = mem_alloc(sizeof *port);
         strmap_put(&now, key, port);
         ok = ok && update_port(&n, link, port, err);
+        memcpy(port->name, link->name, sizeof port->name);
     }
     free(links.items);
     strmap_clear(ports, free);

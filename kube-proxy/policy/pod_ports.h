@@ -6,7 +6,7 @@
 
 struct pod_port {
     unsigned index;
-    char bridge[LINK_NAME_MAX];
+    char name[LINK_NAME_MAX], bridge[LINK_NAME_MAX];
     /* Of the pod's end: the oldest address of each kind, or none. */
     link_mac mac;
     struct address ipv4, broadcast, ipv6, link_local;

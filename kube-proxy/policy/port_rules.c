@@ -19,13 +19,15 @@ enum { TAG_BASE = 0x53000000, TAG_MASK = 0xffffff };
 #define NDP_HAS_MAC    "ip6 length 32 @nh,512,8 != 14"
 #define NDP_OPTION_MAC "@nh,528,48"
 
+/* Interfaces go by their names. For an index, libnftables fills a cache that its other users in
+ * this process free without a lock. */
 // clang-format off
 static const char table_text[] =
     "table " POLICY_PORT_TABLE " {\n"
-    " map from { type iface_index : verdict; }\n"
-    " map to { type iface_index : verdict; }\n"
-    " map out { type iface_index : verdict; }\n"
-    " set isolated-senders { type iface_index; }\n"
+    " map from { type ifname : verdict; }\n"
+    " map to { type ifname : verdict; }\n"
+    " map out { type ifname : verdict; }\n"
+    " set isolated-senders { type ifname; }\n"
     /* These would hide an address from the checks, or let a pod pose as a router. */
     " chain unusual {\n"
     "  ether type { 0x8100, 0x88a8 } drop\n"
@@ -50,31 +52,31 @@ static const char table_text[] =
     " }\n"
     /* Before br_netfilter (0) and the table that replaces it (-300). */
     " chain prerouting { type filter hook prerouting priority -310; policy accept;\n"
-    "  iif vmap @from\n"
+    "  iifname vmap @from\n"
     " }\n"
     " chain forward { type filter hook forward priority -310; policy accept;\n"
     "  ether type arp accept\n"
     "  " NDP " ip6 hoplimit 255 accept\n"
-    "  iif @isolated-senders jump known-source\n"
-    "  iif @isolated-senders jump unicast\n"
-    "  oif vmap @to\n"
+    "  iifname @isolated-senders jump known-source\n"
+    "  iifname @isolated-senders jump unicast\n"
+    "  oifname vmap @to\n"
     " }\n"
     " chain output { type filter hook output priority -310; policy accept;\n"
-    "  oif vmap @out\n"
+    "  oifname vmap @out\n"
     " }\n"
     "}\n";
 
 /* The part in the policies' table, which needs no bridge family. */
 static const char inet_text[] =
     "table " POLICY_TABLE " {\n"
-    " set ports { type iface_index; }\n"
+    " set ports { type ifname; }\n"
     " set egress-link-local { type ipv6_addr; }\n"
     " set ingress-link-local { type ipv6_addr; }\n"
     " map ingress-ports { type classid : verdict; }\n"
     " set bridges { type ifname; }\n"
     /* Frames for 01:80:c2:00:00:0x reach the node on the port itself, past the bridge's hooks. */
     " chain prerouting { type filter hook prerouting priority -450; policy accept;\n"
-    "  iif @ports drop\n"
+    "  iifname @ports drop\n"
     " }\n"
     " chain forward-ports { type filter hook forward priority 9; policy accept;\n"
     "  jump always\n"
@@ -253,7 +255,7 @@ static void print_destination_checks(struct printer *w)
     accept_own_addresses(w, "daddr", POLICY_INGRESS);
     /* The sender's policies were asked about the destination address, which is not this pod's. */
     if (!state->privileged)
-        add_rule(w, "iif @isolated-senders drop");
+        add_rule(w, "iifname @isolated-senders drop");
     if (!state->isolated[POLICY_INGRESS])
         return;
     cleanup_free char *tag = mem_printf("meta priority set %s accept", w->tag);
@@ -331,10 +333,10 @@ static void print_port(const struct pod_port *port, struct port_state *state,
     free(state->commands);
     state->commands = buf_take(&w.out);
     for (int chain = 0; chain < PORT_CHAINS; chain++)
-        element_list_add(elements, POLICY_PORT_TABLE " %s\t%u : goto %s-%u", chain_names[chain],
-                         port->index, chain_names[chain], port->index);
+        element_list_add(elements, POLICY_PORT_TABLE " %s\t\"%s\" : goto %s-%u", chain_names[chain],
+                         port->name, chain_names[chain], port->index);
     if (state->isolated[POLICY_EGRESS])
-        element_list_add(elements, POLICY_PORT_TABLE " isolated-senders\t%u", port->index);
+        element_list_add(elements, POLICY_PORT_TABLE " isolated-senders\t\"%s\"", port->name);
     if (ingress_chain)
         element_list_add(elements, POLICY_TABLE " ingress-ports\t%s : goto %s", w.tag,
                          ingress_chain);
@@ -345,7 +347,7 @@ static void add_inet_elements(const struct port_rules *r, const struct pod_port 
 {
     char link_local[ADDRESS_TEXT_MAX];
     if (*port->bridge && !state->privileged)
-        element_list_add(elements, POLICY_TABLE " ports\t%u", port->index);
+        element_list_add(elements, POLICY_TABLE " ports\t\"%s\"", port->name);
     for (int d = 0; d < POLICY_DIRECTIONS; d++) {
         if (!state->isolated[d])
             continue;
