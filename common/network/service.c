@@ -9,7 +9,6 @@
 #include "common/base/legacy_address.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
-#include "common/base/sort.h"
 #include "common/base/strmap.h"
 
 static bool parse_ip(const char *text, int family, struct address *ip)
@@ -283,56 +282,32 @@ static void read_outside_addresses(struct builder *b, bool is_load_balancer)
     }
 }
 
-static int compare_ranges(const void *left, const void *right)
-{
-    const struct range *a = left, *b = right;
-    return (a->first > b->first) - (a->first < b->first);
-}
-
-static struct ranges ranges_of(struct range *all, size_t count)
-{
-    struct ranges r = {0};
-    array_sort(all, count, sizeof *all, compare_ranges);
-    for (size_t i = 0; i < count; i++) {
-        struct range *last = r.count ? &r.items[r.count - 1] : NULL;
-        if (last && (last->last >= all[i].first || last->last + 1 == all[i].first)) {
-            last->last = all[i].last > last->last ? all[i].last : last->last;
-            continue;
-        }
-        ARRAY_GROW(r.items, r.count);
-        r.items[r.count++] = all[i];
-    }
-    return r;
-}
-
 #define SPACES " \t\n\v\f\r"
 
 static void read_source_ranges(const struct builder *b)
 {
-    const cJSON *item, *list = json_path(b->service, "spec.loadBalancerSourceRanges");
-    cleanup_free struct range *all =
-        mem_alloc(((size_t)cJSON_GetArraySize(list) + b->address_count + 1) * sizeof *all);
-    range_number node = range_number_of(&b->node->ip);
-    size_t count = 0;
-    bool has_node = false;
-    cJSON_ArrayForEach (item, list) {
+    struct ranges *sources = &b->out->sources;
+    const cJSON *item;
+    cJSON_ArrayForEach (item, json_path(b->service, "spec.loadBalancerSourceRanges")) {
+        struct range r;
         int family;
         /* The API allows spaces around a range. */
         const char *text = cJSON_IsString(item) ? item->valuestring : "";
         text += strspn(text, SPACES);
         cleanup_free char *cidr = mem_strndup(text, strcspn(text, SPACES));
-        if (!range_of_cidr(cidr, &family, &all[count]) || family != b->family)
-            continue;
-        has_node |= b->node->ip.family && all[count].first <= node && node <= all[count].last;
-        count++;
+        if (range_of_cidr(cidr, &family, &r) && family == b->family)
+            ranges_collect(sources, r.first, r.last);
     }
+    ranges_sort(sources);
+    if (!b->node->ip.family || !ranges_contain(sources, range_number_of(&b->node->ip)))
+        return;
     /* A node that has a load balancer's address on an interface sends from that address. */
-    for (size_t i = 0; has_node && i < b->address_count; i++) {
+    for (size_t i = 0; i < b->address_count; i++) {
         range_number ip = range_number_of(&b->addresses[i].ip);
         if (b->addresses[i].kind == FRONTEND_LOAD_BALANCER)
-            all[count++] = (struct range){ip, ip};
+            ranges_collect(sources, ip, ip);
     }
-    b->out->sources = ranges_of(all, count);
+    ranges_sort(sources);
 }
 
 /* An address that lists its ports has no others. On a node's own address, this keeps a port that
