@@ -1,5 +1,5 @@
 /* What the protocols of checks (check_http.c, check_grpc.c) share with the thread that does their
- * I/O (check.c). Their functions run on that thread. */
+ * I/O (check_loop.c). Their functions run on that thread. */
 #pragma once
 #include "kubelet/probe/check.h"
 
