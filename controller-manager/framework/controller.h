@@ -42,6 +42,7 @@ struct controller {
     struct manager *manager;
     struct kube_client *client;
     struct workqueue *queue;
+    struct creation_pace *creations;
     int workers;
     struct informer **needed; /* see works_without */
     size_t needed_count;

@@ -19,6 +19,7 @@
 #include "controller-manager/framework/accounts.h"
 #include "controller-manager/framework/names.h"
 #include "controller-manager/framework/objects.h"
+#include "controller-manager/framework/creation_pace.h"
 #include "controller-manager/framework/steps.h"
 
 enum {
@@ -234,6 +235,7 @@ struct manager *manager_new(const struct manager_options *o,
             (struct controller){.type = type,
                                 .manager = m,
                                 .client = own ? own : o->client,
+                                .creations = creation_pace_new(),
                                 .workers = workers_of(type, o->worker_counts),
                                 .queue = workqueue_new(type->queue, RETRY_BASE_MS, RETRY_MAX_MS)};
     }
@@ -378,6 +380,7 @@ void manager_free(struct manager *m)
     }
     for (size_t i = 0; i < m->controller_count; i++) {
         free(m->controllers[i].needed);
+        creation_pace_free(m->controllers[i].creations);
         workqueue_free(m->controllers[i].queue);
         if (m->controllers[i].client != m->options.client)
             kube_client_free(m->controllers[i].client);

@@ -10,6 +10,7 @@
 #include "common/program/features.h"
 #include "controller-manager/framework/claim.h"
 #include "controller-manager/framework/controller.h"
+#include "controller-manager/framework/creation_pace.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/framework/requests.h"
 #include "controller-manager/workloads/rollout.h"
@@ -276,6 +277,7 @@ static bool create_new_set(struct sync *x, int64_t revision, struct error **err)
         }
         return write_settled(false, &e, NULL, err);
     }
+    creation_pace_count(x->c, x->s->recorder, x->d, !existed, 1);
     add_set(x, created);
     if (!existed && size > 0)
         recorder_event(x->s->recorder, x->d, "Normal", "ScalingReplicaSet",
@@ -653,7 +655,7 @@ static bool sync_deployment(struct controller *c, const char *key, struct error 
 {
     struct deployments *s = c->state;
     cleanup_object struct kube_object *cached = informer_get(s->deployments, key);
-    if (!cached)
+    if (!cached || creation_pace_defers(c, cached))
         return true;
     cleanup_sync struct sync x = {.c = c, .s = s, .key = key, .d = json_dup(cached->json)};
     struct label_selector *selector =

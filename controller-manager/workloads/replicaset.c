@@ -12,6 +12,7 @@
 #include "controller-manager/framework/claim.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/workloads/large_sets.h"
+#include "controller-manager/framework/creation_pace.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/workloads/pod_control.h"
 #include "controller-manager/framework/pod_index.h"
@@ -160,7 +161,8 @@ static bool manage_replicas(struct controller *c, const struct kube_object *set,
         struct creation x = {.kind = r->kind, .pods = &control};
         cleanup_error struct error *e = NULL;
         log_debug(2, "Too few replicas", "set", set->key, "creating", log_int(missing));
-        run_slow_start((int)missing, create_one, &x, &e);
+        int created = run_slow_start((int)missing, create_one, &x, &e);
+        creation_pace_count(c, r->recorder, set->json, created, json_int(set->json, "spec.replicas", 1));
         return write_settled(!e || refused_by_namespace_end(e), &e, NULL, err);
     }
     struct scale_down x = {.pods = &control, .victims = victims};
@@ -299,6 +301,8 @@ static bool sync_replicaset(struct controller *c, const char *key, struct error 
         workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS); /* the pods' events come first, as a rule */
         return true;
     }
+    if (creation_pace_defers(c, set))
+        return true;
     struct label_selector *selector = r->kind->selector_of(set->json);
     if (!selector)
         return true; /* validated by the API; waiting will not mend it */

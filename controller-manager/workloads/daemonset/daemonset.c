@@ -16,6 +16,7 @@
 #include "controller-manager/workloads/daemonset/pod.h"
 #include "controller-manager/workloads/daemonset/progress.h"
 #include "controller-manager/workloads/history.h"
+#include "controller-manager/framework/creation_pace.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/workloads/pod_control.h"
 #include "controller-manager/framework/pod_index.h"
@@ -115,7 +116,10 @@ static bool apply_changes(struct look *x, const struct daemon_changes *changes, 
 {
     cleanup_error struct error *e = NULL;
     x->changes = changes;
-    run_slow_start(no_more_than_burst(changes->create_count), create_one, x, &e);
+    const struct daemon_sets *s = x->c->state;
+    int created = run_slow_start(no_more_than_burst(changes->create_count), create_one, x, &e);
+    creation_pace_count(x->c, s->recorder, x->set->json, created,
+                        (int64_t)informer_count_by_index(s->nodes, "namespace", ""));
     if (refused_by_namespace_end(e)) {
         error_free(e);
         e = NULL;
@@ -245,7 +249,7 @@ static bool sync_daemonset(struct controller *c, const char *key, struct error *
         return true;
     }
     cleanup_object struct kube_object *set = informer_get(s->sets, key);
-    if (!set || meta_deleting(set->json))
+    if (!set || meta_deleting(set->json) || creation_pace_defers(c, set))
         return true;
     struct label_selector *selector = selector_of(set->json);
     if (!selector)

@@ -70,6 +70,7 @@ static bool create_claim(const struct stateful_control *c, const cJSON *template
     cleanup_free char *path = kube_path_new("v1", CLAIMS, c->set->ns, NULL, NULL);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *created = kube_create(c->client, path, claim, &e);
+    *c->created += created != NULL;
     if (created) /* a pod must not be deleted before the cache shows the claim that it is to own */
         expectations_wrote(c->written_claims, c->set->key, meta_version(created));
     if (created || !(kube_error_is(e, "AlreadyExists") || refused_by_namespace_end(e)))
@@ -194,6 +195,7 @@ bool stateful_create_pod(const struct stateful_control *c, int64_t ordinal, cons
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *created =
         create_missing_claims(c, ordinal, &e) ? kube_create(c->client, path, pod, &e) : NULL;
+    *c->created += created != NULL;
     bool taken = kube_error_is(e, "AlreadyExists");
     if (taken) {
         error_free(e);

@@ -1,6 +1,7 @@
 /* What a StatefulSet's controller writes: pods and their claims, each told in an event of the set.
  */
 #pragma once
+#include <stdatomic.h>
 #include "common/client/informer.h"
 #include "common/client/recorder.h"
 #include "controller-manager/framework/claim.h"
@@ -12,6 +13,7 @@ struct stateful_control {
     struct expectations *expectations; /* what is written to pods, under the set's key */
     struct expectations *written_claims;
     const struct kube_object *set;
+    atomic_int *created; /* counts pods and claims */
 };
 /* Claims come first, then their pod. revision: the ControllerRevision whose template it gets. */
 bool stateful_create_pod(const struct stateful_control *c, int64_t ordinal, const cJSON *revision,

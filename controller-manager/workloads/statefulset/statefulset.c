@@ -11,6 +11,7 @@
 #include "controller-manager/framework/claim.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/workloads/history.h"
+#include "controller-manager/framework/creation_pace.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/workloads/pod_control.h"
 #include "controller-manager/framework/pod_index.h"
@@ -546,17 +547,21 @@ static bool sync_statefulset(struct controller *c, const char *key, struct error
         stateful_members_forget(s->members, key);
         return true;
     }
+    if (creation_pace_defers(c, set))
+        return true;
     struct label_selector *selector =
         label_selector_from_json(json_path(set->json, "spec.selector"), NULL);
     if (!selector)
         return true; /* validated by the API; waiting will not mend it */
+    atomic_int created = 0;
     cleanup_look struct look x = {
         .control = {.client = c->client,
                     .recorder = s->recorder,
                     .claims = s->claims,
                     .expectations = s->written_pods,
                     .written_claims = s->written_claims,
-                    .set = set},
+                    .set = set,
+                    .created = &created},
         .set = set->json,
         .start = stateful_start(set->json),
         .wanted = json_int(set->json, "spec.replicas", 1),
@@ -565,6 +570,8 @@ static bool sync_statefulset(struct controller *c, const char *key, struct error
             strcmp(json_str_or(set->json, "spec.updateStrategy.type", ""), "RollingUpdate") == 0,
     };
     bool done = sync_pods_and_status(c, &x, selector, err);
+    int claims = cJSON_GetArraySize(json_path(set->json, "spec.volumeClaimTemplates"));
+    creation_pace_count(c, s->recorder, set->json, created, x.wanted * (1 + claims));
     label_selector_free(selector);
     return done;
 }

@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# Workloads whose controller would replace what it has created as fast as it can: each is slowed down, and follows a corrected spec.
+# suite: tier=full seconds=15 needs=cluster covers=controller-manager/workloads,controller-manager/framework
+. "$(dirname "$0")/../tools/cluster.sh"
+test_namespace e2e-runaway-workloads
+
+workload() { # kind, name, a filter for jq
+    jq -n --arg kind "$1" --arg name "$2" --arg image "$BUSYBOX" '{app: $name} as $labels | {apiVersion: "apps/v1", kind: $kind,
+        metadata: {name: $name}, spec: {selector: {matchLabels: $labels}, template: {metadata: {labels: $labels}, spec: {
+            terminationGracePeriodSeconds: 0, containers: [{name: "c", image: $image, command: ["sleep", "1000"]}]}}}} | '"$3" |
+        kn create -f -
+}
+REJECTED='.spec.template.spec |= (.nodeName = "worker-1" | .containers[0].resources.requests.memory = "7Ei")'
+PENDING='.spec.template.spec.schedulingGates = [{name: "never"}]'
+selecting() { echo "$PENDING | (.spec.selector.matchLabels, .spec.template.metadata.labels)[\"$1\"] = \"0\""; }
+warnings() { kn get events --field-selector "reason=ReplacedTooOften,involvedObject.name=$1" -o name; }
+count() { kn get "$1" -l "app=$2" -o name | wc -l; }
+
+began=$SECONDS
+check "a ReplicaSet has pods that the node rejects" workload ReplicaSet rejected "$REJECTED"
+check "a StatefulSet has pods that the node rejects" workload StatefulSet restarted "$REJECTED"
+check "a StatefulSet has claims that the garbage collector deletes" workload StatefulSet collected "$PENDING"' |
+    .spec.volumeClaimTemplates = [{metadata: {name: "v", ownerReferences: [{apiVersion: "v1", kind: "Pod", name: "gone", uid: "gone"}]},
+        spec: {accessModes: ["ReadWriteOnce"], resources: {requests: {storage: "1"}}}}]'
+check "a Deployment does not select its ReplicaSets" workload Deployment hashed "$(selecting pod-template-hash)"
+check "a DaemonSet does not select its pods" workload DaemonSet released "$(selecting controller-revision-hash)"
+for name in rejected restarted collected hashed released; do
+    check "the workload $name is reported" eventually 40 output_matches '^event/' warnings $name
+done
+for counted in 'pods rejected' 'replicasets hashed' 'pods released'; do
+    read -r resource name <<<"$counted"
+    created=$(count "$resource" "$name")
+    check "$name keeps to its allowance of $resource ($created)" test "$created" -le $((120 + SECONDS - began))
+done
+
+check "the StatefulSet's requests are corrected" kn set resources statefulset/restarted --requests=memory=1Mi
+comes_to "its pod runs" '^Running$' kn get pod restarted-0 -o 'jsonpath={.status.phase}'
+finish
