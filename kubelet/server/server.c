@@ -16,6 +16,7 @@
 #include "common/program/zpages.h"
 #include "common/program/features.h"
 #include "common/cri-client/logs.h"
+#include "kubelet/node/node.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/server/auth.h"
 #include "kubelet/server/pod_lists.h"
@@ -380,6 +381,7 @@ static void dispatch(struct kubelet *k, struct httpd_request *r, bool with_debug
     const char *path = httpd_path(r), *relative = path + (*path == '/');
     cleanup_free char *first = mem_strndup(relative, strcspn(relative, "/"));
     const char *methods = allowed_methods(first);
+    cleanup_error struct error *unhealthy = NULL;
     if (!with_debugging && one_of(first, "run,exec,attach,portForward,containerLogs,podSockets,logs,runningpods")) {
         reply_text(r, 405, "Debug endpoints are disabled.\n");
     } else if (methods && !one_of(httpd_method(r), methods)) {
@@ -393,6 +395,8 @@ static void dispatch(struct kubelet *k, struct httpd_request *r, bool with_debug
         return;
     } else if (one_of(path, "/pods,/pods/")) {
         pod_lists_serve_all(k, r);
+    } else if (same_text(path, "/healthz") && k->agent && !node_agent_healthy(k->agent, &unhealthy)) {
+        reply_text(r, 500, error_message(unhealthy));
     } else if (one_of(path, "/healthz,/healthz/ping")) {
         reply_text(r, 200, same_text(path, "/healthz") && httpd_query(r, "verbose") ? "[+]ping ok\nhealthz check passed\n" : "ok");
     } else {
