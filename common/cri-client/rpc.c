@@ -38,7 +38,7 @@ struct rpc_client *rpc_client_new(const char *endpoint)
     cleanup_free char *target = endpoint[0] == '/' ? mem_printf("unix://%s", endpoint) : mem_strdup(endpoint);
     /* Small windows and no probing keep the buffers small; containerd answers through a local socket. */
     grpc_arg args[] = {
-        {GRPC_ARG_INTEGER, GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, {.integer = 16 << 20}},
+        {GRPC_ARG_INTEGER, GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, {.integer = 512 << 20}},
         {GRPC_ARG_INTEGER, GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, {.integer = 100}},
         /* How long one try may take: a busy containerd is slow to greet. */
         {GRPC_ARG_INTEGER, GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, {.integer = 5000}},

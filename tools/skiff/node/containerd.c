@@ -119,7 +119,8 @@ static char *format_config(const struct machine *machine, const struct findings 
                    "\"io.containerd.snapshotter.v1.zfs\", "
                    "\"io.containerd.tracing.processor.v1.otlp\", "
                    "\"io.containerd.internal.v1.tracing\", \"io.containerd.internal.v1.opt\"]\n");
-    buf_adds(&out, "[grpc]\n");
+    /* A listing has the annotations of all pods, which can exceed the default of 16 MiB. */
+    buf_adds(&out, "[grpc]\nmax_send_message_size = 536870912\n");
     toml_add_string(&out, "address", socket);
     buf_adds(&out, "[debug]\nlevel = \"warn\"\n[" CRI "]\n");
     toml_add_string(&out, "sandbox_image", PAUSE_IMAGE);
