@@ -215,6 +215,8 @@ if ip link add probe type wireguard 2>/dev/null; then
     done
     try_everything
     delete_policies
+else
+    echo "WireGuard is left out, because this kernel lacks it"
 fi
 
 echo "a kernel without the bridge family of nftables"
