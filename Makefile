@@ -21,7 +21,7 @@
 #   make clean         Remove build/
 # Long tests, described in tests/README.md
 #   make conformance | chaos | fuzz | churn | coverage | test-sanitizers
-#   make test-kind | test-vm | test-debian | test-ipv6 | test-upgrade | test-release | test-failing-calls
+#   make test-kind | test-vm | test-debian | test-ipv6 | test-upgrade | test-release | test-failing-calls | test-extremes
 SHELL := /bin/bash
 # Trying the built-in rules on thousands of headers would add a second to every call.
 MAKEFLAGS += --no-builtin-rules
@@ -56,7 +56,10 @@ lint: all
 	@$(MAKE) --no-print-directory BUILD=build/clang CC=clang WERROR=1 all
 
 CHURN_SECONDS ?= 3600
-.PHONY: churn coverage test-sanitizers
+OBJECTS ?= 10000
+.PHONY: churn coverage test-sanitizers test-extremes
+test-extremes: all
+	@tests/chaos/extremes/run $(OBJECTS) $(SEED)
 churn: all
 	@tests/chaos/churn/run $(CHURN_SECONDS)
 coverage:

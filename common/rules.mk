@@ -3,6 +3,11 @@ ifeq ($(SAN),1)
 BUILD := build/san
 SANFLAGS := -fsanitize=address,undefined -fno-omit-frame-pointer -fno-sanitize-recover=undefined
 OPT := -O0 -g1 # builds in half the time, and tests run for a moment
+else ifeq ($(SAN),undefined)
+BUILD := build/ubsan
+SANFLAGS := -fsanitize=undefined,float-cast-overflow # a program goes on after a report, so that one run finds them all
+OPT := -O0 -g1
+$(BUILD)/obj/common/json/%.o $(BUILD)/obj/common/base/%.o: private OPT := -O2 -g1 -Wno-format-truncation
 else ifeq ($(SAN),thread)
 BUILD := build/tsan
 SANFLAGS := -fsanitize=thread -fno-omit-frame-pointer
