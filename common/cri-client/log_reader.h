@@ -1,6 +1,12 @@
 /* What logs.c waits for while it follows a log. These functions work on fibers and on threads. */
 #pragma once
-#include "common/cri-client/logs.h"
+#include <stdint.h>
+
+struct log_reader *log_reader_new(void);
+void log_reader_cancel(struct log_reader *reader); /* from any thread */
+void log_reader_free(struct log_reader *reader);
+/* Makes the followers of this container's log read the rest and stop. Any thread. */
+void logs_container_ended(const char *container_id);
 
 enum log_event {
     LOG_CHANGED = 1,   /* the file or its directory, since the last wait */

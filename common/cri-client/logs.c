@@ -5,7 +5,6 @@
 #include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
-#include "common/cri-client/log_reader.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include "common/base/buf.h"
 #include "common/base/error.h"
+#include "common/cri-client/log_reader.h"
 
 struct log_line {
     const char *timestamp; /* as written, timestamp_len bytes */
@@ -46,10 +47,6 @@ int64_t log_tail_offset(int fd, int64_t lines);
 void logs_tail(const char *path, int64_t lines, size_t max_bytes, struct buf *out);
 
 /* --- followers --- */
-/* A container ended: those who follow its log read the rest and stop. Any thread. */
-void logs_container_ended(const char *container_id);
-
-struct log_reader;
 /* Writes the log at path through write() (false: the reader left) until its end, or with follow
  * until the container has ended (logs_container_ended(), or still_running(), which is asked now and
  * then) or log_reader_cancel(). A reader serves one call, on a fiber or on a thread that may block.
@@ -58,6 +55,3 @@ bool logs_read(struct log_reader *r, const char *path, const char *container_id,
                const struct log_options *o, bool (*still_running)(void *userdata),
                bool (*write)(void *userdata, const void *p, size_t n), void *userdata,
                struct error **err);
-struct log_reader *log_reader_new(void);
-void log_reader_cancel(struct log_reader *r); /* from any thread */
-void log_reader_free(struct log_reader *r);
