@@ -1,7 +1,9 @@
 /* Each owner has a leaky bucket, which a new generation of its spec empties. The allowance lets a
- * workload replace all its pods several times over, so that only a loop reaches it. */
+ * workload replace all its pods several times over, so that only a loop reaches it. It follows the
+ * number that the owner has had, because the number in its spec may never be reached. */
 #include "controller-manager/framework/creation_pace.h"
 #include <pthread.h>
+#include <sys/param.h>
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
 #include "common/base/timefmt.h"
@@ -10,12 +12,13 @@
 
 enum {
     ALLOWANCE = 100,
-    ALLOWANCE_PER_WANTED = 3,
+    ALLOWANCE_PER_OBJECT = 3,
     REPLACE_ALL_MS = 30000, /* beyond the allowance, but at least one object a second */
 };
 
 struct bucket {
-    int64_t generation;
+    int64_t generation, most_objects;
+    double each_ms;             /* in which one creation leaks out */
     double empty_ms, resume_ms; /* monotonic times */
     bool is_reported;
 };
@@ -65,22 +68,25 @@ static void remove_empty_buckets(struct creation_pace *pace, double now)
 }
 
 /* Returns true when the bucket overflows for the first time. */
-static bool fill(struct bucket *bucket, int64_t generation, int64_t created, int64_t wanted,
+static bool fill(struct bucket *bucket, int64_t generation, int64_t created, int64_t existing,
                  double now)
 {
-    if (bucket->generation != generation || bucket->empty_ms < now)
-        *bucket = (struct bucket){.generation = generation, .empty_ms = now};
-    double each_ms = wanted > REPLACE_ALL_MS / 1000 ? REPLACE_ALL_MS / (double)wanted : 1000;
-    bucket->empty_ms += each_ms * (double)created;
+    if (bucket->generation != generation || bucket->empty_ms <= now)
+        *bucket = (struct bucket){.generation = generation, .each_ms = 1000, .empty_ms = now};
+    double level = (bucket->empty_ms - now) / bucket->each_ms + (double)created;
+    bucket->most_objects = MAX(bucket->most_objects, existing + created);
+    double objects = (double)bucket->most_objects;
+    bucket->each_ms = MIN(REPLACE_ALL_MS / objects, 1000);
+    bucket->empty_ms = now + level * bucket->each_ms;
     bucket->resume_ms =
-        bucket->empty_ms - each_ms * (ALLOWANCE + ALLOWANCE_PER_WANTED * (double)wanted);
+        bucket->empty_ms - (ALLOWANCE + ALLOWANCE_PER_OBJECT * objects) * bucket->each_ms;
     bool is_first = bucket->resume_ms > now && !bucket->is_reported;
     bucket->is_reported |= is_first;
     return is_first;
 }
 
 void creation_pace_count(struct controller *c, struct recorder *recorder, const cJSON *owner,
-                         int64_t created, int64_t wanted)
+                         int64_t created, int64_t existing)
 {
     if (!created)
         return;
@@ -90,7 +96,7 @@ void creation_pace_count(struct controller *c, struct recorder *recorder, const 
     struct strmap_entry *entry = strmap_at(&c->creations->buckets, meta_uid(owner));
     if (!entry->value)
         entry->value = mem_alloc(sizeof(struct bucket));
-    bool has_overflowed = fill(entry->value, meta_generation(owner), created, wanted, now);
+    bool has_overflowed = fill(entry->value, meta_generation(owner), created, existing, now);
     pthread_mutex_unlock(&c->creations->lock);
     if (has_overflowed)
         recorder_event(recorder, owner, "Warning", "ReplacedTooOften",

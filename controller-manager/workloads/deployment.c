@@ -277,7 +277,7 @@ static bool create_new_set(struct sync *x, int64_t revision, struct error **err)
         }
         return write_settled(false, &e, NULL, err);
     }
-    creation_pace_count(x->c, x->s->recorder, x->d, !existed, 1);
+    creation_pace_count(x->c, x->s->recorder, x->d, !existed, 0);
     add_set(x, created);
     if (!existed && size > 0)
         recorder_event(x->s->recorder, x->d, "Normal", "ScalingReplicaSet",

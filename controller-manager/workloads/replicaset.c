@@ -162,7 +162,7 @@ static bool manage_replicas(struct controller *c, const struct kube_object *set,
         cleanup_error struct error *e = NULL;
         log_debug(2, "Too few replicas", "set", set->key, "creating", log_int(missing));
         int created = run_slow_start((int)missing, create_one, &x, &e);
-        creation_pace_count(c, r->recorder, set->json, created, json_int(set->json, "spec.replicas", 1));
+        creation_pace_count(c, r->recorder, set->json, created, json_int(set->json, "spec.replicas", 1) + diff);
         return write_settled(!e || refused_by_namespace_end(e), &e, NULL, err);
     }
     struct scale_down x = {.pods = &control, .victims = victims};

@@ -571,7 +571,8 @@ static bool sync_statefulset(struct controller *c, const char *key, struct error
     };
     bool done = sync_pods_and_status(c, &x, selector, err);
     int claims = cJSON_GetArraySize(json_path(set->json, "spec.volumeClaimTemplates"));
-    creation_pace_count(c, s->recorder, set->json, created, x.wanted * (1 + claims));
+    int64_t pods = json_int(set->json, "status.replicas", 0);
+    creation_pace_count(c, s->recorder, set->json, created, pods * (1 + claims));
     label_selector_free(selector);
     return done;
 }
