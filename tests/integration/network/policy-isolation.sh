@@ -78,7 +78,8 @@ is_isolated() {
 }
 
 probe() { # open or closed, regular expression for the probes' names
-    local pair misled
+    local pair misled node
+    for node in a1 b1; do on $node conntrack --flush 2>/dev/null; done # a probe must not continue an earlier one with the same port
     for pair in near:server far:server jailed:near jailed-far:near; do
         local sender=$NS-${pair%:*} receiver=$NS-${pair#*:}
         check "$1: from ${pair%:*} to ${pair#*:}" "$PYTHON" tests/integration/network/policy-isolation/probes.py "$1" \
