@@ -2,7 +2,9 @@
 # Changes of settings that could delete or strand what the user has made: add-ons beside the user's own objects, a failed change of the
 # encryption, another containerd.root, the backup from before an upgrade, an external etcd, and the user's files at a reset.
 # setting-sequences.sh tries every setting. FIRST_PACKAGE=skiff.deb sets the machine up with an earlier release.
-# suite: tier=ci seconds=423 needs=machines covers=tools/skiff
+# The argument `data` or `node` chooses a part.
+# suite: name=integration-setting-changes tier=ci seconds=120 needs=machines covers=tools/skiff arguments=data
+# suite: name=integration-setting-changes-node tier=full seconds=280 needs=machines covers=tools/skiff arguments=node
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
@@ -25,8 +27,9 @@ must "an image is imported" on one skiff image /root/busybox.tar
 remember_settings
 cp "$root$PKI/ca.crt" "$root$PKI/ca.key" "$MACHINES/"
 
-. tests/integration/machines/settings/addons.sh
-. tests/integration/machines/settings/node.sh
+[ "${1:-}" = node ] || . tests/integration/machines/settings/addons.sh
+[ "${1:-}" = data ] || . tests/integration/machines/settings/node.sh
+[ "${1:-}" != node ] || { finish; exit; }
 . tests/integration/machines/settings/store.sh
 
 echo "-- the user's files"

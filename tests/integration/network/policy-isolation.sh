@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # NetworkPolicies isolate a pod's interface: every family, cast, protocol and encapsulation, also with forged sources, on each pod network.
 # Each probe is first sent without protection, to prove that it would be seen. WireGuard is left out if the kernel lacks it.
-# suite: tier=full seconds=50 covers=kube-proxy,runtime/cni
+# suite: tier=ci seconds=60 covers=kube-proxy,runtime/cni
 . "$(dirname "$0")/../../lib.sh"
 . "$(dirname "$0")/pod-network/machines.sh"
 . tests/integration/network/policy-isolation/pods.sh
