@@ -16,6 +16,7 @@ cleanup() {
         "$KUBECTL" delete ingress,service,deployment hello clock shop --ignore-not-found --wait=false
         "$KUBECTL" delete pod/picky pod/writer pvc/notes crd/boats.example.com --ignore-not-found --wait=false
         "$KUBECTL" -n my-nest-app delete ingress/shop service/public rolebinding/reader --ignore-not-found --wait=false
+        "$KUBECTL" delete namespace classroom --ignore-not-found --wait=false
         "$KUBECTL" delete -f "$top/deploy/examples/postgresql.yaml" --wait=false
         "$KUBECTL" delete secret,pvc postgresql data-postgresql-0 data-postgresql-1 --ignore-not-found --wait=false
     ) >/dev/null 2>&1
@@ -65,7 +66,7 @@ export work
 # README.md comes first, because it sets KUBECONFIG and PATH. sandbox.md switches a host off, so it runs at the very end.
 pages=(README.md docs/*/{installing,how-it-works,troubleshooting,flow,networking,ingress,storage,security,workloads,nodes}.md
     docs/*/{extending,api-server,store,migrating,unattended,architecture,compatibility,performance}.md
-    docs/README.md docs/*/{monitoring,testing,prepared-clusters,faults,flow-reference,networking-reference,systems,versions}.md)
+    docs/README.md docs/*/{monitoring,testing,prepared-clusters,faults,flow-reference,networking-reference,sharing,systems,versions}.md)
 other_pages=(docs/*/{first-application,sandbox}.md # run below
     docs/*/{backup,certificates}.md                # tests/e2e/operating.sh and tests/integration/machines/machine.sh
     docs/*/{machines,upgrading}.md                 # need real machines

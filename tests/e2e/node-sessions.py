@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """node-sessions.py COUNT METHOD PATH: sends a request COUNT times to the local kubelet, and keeps the connections
 open without reading until it is killed. Prints the number of accepted requests and the last refusal."""
 import http.client

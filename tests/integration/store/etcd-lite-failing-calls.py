@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Makes the Nth call of a workload on member 1's data directory fail, once or from then on.
 
 After the failure has ended, every member must have exactly the history that the client saw: as it

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """etcd-lite-full-disks.py [ROUNDS [SEED]]: three members on small file systems, which fill up while leaders are killed."""
 import contextlib
 import os
