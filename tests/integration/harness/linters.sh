@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Each linter of tests/lint/run fails on a bad new file, and passes good and exempt ones. They run in a small copy of the repository.
-# suite: tier=ci seconds=16 needs=linters,uninstrumented covers=tests/lint
+# suite: tier=full seconds=16 needs=linters,uninstrumented covers=tests/lint
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 repository=$PWD

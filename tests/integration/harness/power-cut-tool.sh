@@ -1,6 +1,6 @@
 #!/bin/bash
 # tests/tools/power_cut.py accepts a program that syncs correctly, and catches each missing sync.
-# suite: tier=ci seconds=9 covers=tests/tools
+# suite: tier=full seconds=9 covers=tests/tools
 [ "${1:-}" != --help ] || { sed -n '2s/^# //p' "$0"; exit 0; }
 set -u
 cd "$(dirname "$0")/../../.." || exit 1

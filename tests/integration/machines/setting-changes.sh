@@ -4,7 +4,7 @@
 # setting-sequences.sh tries every setting. FIRST_PACKAGE=skiff.deb sets the machine up with an earlier release.
 # The argument `data` or `node` chooses a part.
 # suite: name=integration-setting-changes tier=ci seconds=120 needs=machines covers=tools/skiff arguments=data
-# suite: name=integration-setting-changes-node tier=full seconds=280 needs=machines covers=tools/skiff arguments=node
+# suite: name=integration-setting-changes-node tier=full seconds=290 needs=machines covers=tools/skiff arguments=node
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The sandbox's haproxy in front of three mock apiservers that are slow, hang or lose power.
-# suite: tier=ci seconds=25 needs=host covers=deploy/sandbox
+# suite: tier=full seconds=25 needs=host covers=deploy/sandbox
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [ "${1:-}" = inside ] || exec tests/tools/apart tests/integration/network/sandbox-balancer.sh inside

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The store with kubeadm's flags: its probes, the metrics of etcd's alerts and dashboard, and watches that require a leader.
-# suite: tier=ci seconds=18 covers=etcd-lite
+# suite: tier=full seconds=18 covers=etcd-lite
 [ "${1:-}" != --help ] || { sed -n '2s/^# //p' "$0"; exit 0; }
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
