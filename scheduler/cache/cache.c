@@ -6,9 +6,10 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/base/timefmt.h"
 
-/* Derived data is freed when it was not used for this many pods. */
-enum { SWEEP_CYCLES = 4096 };
+/* Derived data is freed when it was not used for this many pods, or for this long. */
+enum { SWEEP_CYCLES = 4096, SWEEP_MS = 60000 };
 
 void cache_init(struct cache *c)
 {
@@ -72,8 +73,11 @@ void cache_unlock(struct cache *c)
 
 void cache_begin_cycle(struct cache *c)
 {
-    if (++c->cycles % SWEEP_CYCLES == 0)
+    int64_t now_ms = time_monotonic_ms();
+    if (++c->cycles % SWEEP_CYCLES == 0 || now_ms - c->swept_ms > SWEEP_MS) {
         sweep(c);
+        c->swept_ms = now_ms;
+    }
     if (!c->nodes_in_order)
         cache_order_nodes(c);
     c->in_cycle = true;

@@ -29,6 +29,7 @@ struct cache {
     /* Derived from the above on demand, and kept up to date. */
     struct strmap topologies, node_sets, postings, counters, shared_terms;
     unsigned cycles;
+    int64_t swept_ms; /* monotonic */
     bool in_cycle;
     struct strmap released; /* the names of entries to free when the cycle ends */
     struct buf scratch;

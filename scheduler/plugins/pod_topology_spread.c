@@ -7,6 +7,9 @@
 #include "scheduler/framework.h"
 #include "scheduler/plugins/spread_defaults.h"
 
+/* Each constraint depends on the keys of all others, so the work grows with the square. */
+enum { CONSTRAINTS_MAX = 32 };
+
 struct counted_constraint {
     int max_skew, min_domains;
     bool selects_itself;
@@ -81,6 +84,8 @@ static struct spread_state *count_constraints(struct cycle *c, const struct spre
 static struct spread_state *prepare(struct cycle *c, bool hard)
 {
     struct spread_state *s = NULL;
+    if (c->template->spread_count > CONSTRAINTS_MAX)
+        return NULL;
     if (c->template->spread_count) {
         s = count_constraints(c, c->template->spread, c->template->spread_count, hard);
     } else if (!hard || c->profile->has_hard_defaults) {
@@ -125,6 +130,11 @@ static void find_lowest_counts(struct counted_constraint *k)
 
 static bool pre_filter(struct cycle *c)
 {
+    if (c->template->spread_count > CONSTRAINTS_MAX) {
+        c->rejected = arena_printf(
+            &c->arena, "the pod has more than %d topology spread constraints", CONSTRAINTS_MAX);
+        c->rejected_until = plugin_pod_topology_spread.events;
+    }
     c->spread = prepare(c, true);
     for (size_t i = 0; c->spread && i < c->spread->count; i++)
         find_lowest_counts(&c->spread->items[i]);

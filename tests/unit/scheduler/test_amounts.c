@@ -1,4 +1,4 @@
-/* A node's sums, when pods with requests at the end of the range come and go. */
+/* Pods with amounts and lists at their limits. */
 #include "tests/unit/scheduler/cluster.h"
 #include "tests/unit/suite.h"
 
@@ -65,6 +65,30 @@ START_TEST(a_node_forgets_the_resource_names_of_a_pod_that_has_gone)
 }
 END_TEST
 
+static char *spec_with_constraints(int count)
+{
+    struct buf spec = {0};
+    buf_adds(&spec, "\"topologySpreadConstraints\":[");
+    for (int i = 0; i < count; i++)
+        buf_printf(&spec, "%s{\"topologyKey\":\"k%d\",\"whenUnsatisfiable\":\"ScheduleAnyway\"}",
+                   i ? "," : "", i);
+    buf_addc(&spec, ']');
+    return buf_take(&spec);
+}
+
+START_TEST(too_many_spread_constraints_are_refused)
+{
+    struct cluster c;
+    cluster_init(&c);
+    add_node(&c, "n", "", "");
+    cleanup_free char *most = spec_with_constraints(32), *more = spec_with_constraints(33);
+    EXPECT_PLACE(&c, "", most, "n");
+    cleanup_free char *message = place_of(&c, "", more);
+    ck_assert_msg(strstr(message, "more than 32 topology spread constraints"), "%s", message);
+    cluster_clear(&c);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("amounts");
@@ -72,6 +96,7 @@ int main(void)
     tcase_set_timeout(t, 120);
     tcase_add_loop_test(t, huge_requests_leave_the_sums_as_they_were, 0, ARRAY_LEN(amounts));
     tcase_add_test(t, a_node_forgets_the_resource_names_of_a_pod_that_has_gone);
+    tcase_add_test(t, too_many_spread_constraints_are_refused);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
