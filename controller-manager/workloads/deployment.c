@@ -219,12 +219,17 @@ static cJSON *build_new_set(struct sync *x, int64_t revision)
     return set;
 }
 
-static bool will_be_adopted(const struct sync *x, const cJSON *set)
+static bool selects(const struct sync *x, const cJSON *set)
 {
     struct label_selector *selector = label_selector_from_json(json_path(x->d, "spec.selector"), NULL);
     bool matches = selector && label_selector_matches(selector, meta_labels(set));
     label_selector_free(selector);
-    return matches && !controller_ref(set) && !meta_deleting(set);
+    return matches;
+}
+
+static bool will_be_adopted(const struct sync *x, const cJSON *set)
+{
+    return selects(x, set) && !controller_ref(set) && !meta_deleting(set);
 }
 
 /* The name is taken. If it is our own set, which the cache does not show yet, *existing gets it.
@@ -261,7 +266,9 @@ static bool create_new_set(struct sync *x, int64_t revision, struct error **err)
     int64_t size = spec_replicas(wanted);
     cleanup_free char *path = kube_path_new("apps/v1", "replicasets", meta_ns(wanted), NULL, NULL);
     cleanup_error struct error *e = NULL;
-    cJSON *created = kube_create(x->c->client, path, wanted, &e);
+    if (!selects(x, wanted)) /* it would be released at once, and another one created */
+        error_setf(&e, "the Deployment's selector does not match its pod-template-hash label");
+    cJSON *created = e ? NULL : kube_create(x->c->client, path, wanted, &e);
     bool existed = false;
     if (!created && kube_error_is(e, "AlreadyExists")) {
         if (!resolve_collision(x, wanted, &created, err))

@@ -24,14 +24,16 @@ check "a StatefulSet has claims that the garbage collector deletes" workload Sta
         spec: {accessModes: ["ReadWriteOnce"], resources: {requests: {storage: "1"}}}}]'
 check "a Deployment does not select its ReplicaSets" workload Deployment hashed "$(selecting pod-template-hash)"
 check "a DaemonSet does not select its pods" workload DaemonSet released "$(selecting controller-revision-hash)"
-for name in rejected restarted collected hashed released; do
+for name in rejected restarted collected released; do
     check "the workload $name is reported" eventually 40 output_matches '^event/' warnings $name
 done
-for counted in 'pods rejected' 'replicasets hashed' 'pods released'; do
+for counted in 'pods rejected' 'pods released'; do
     read -r resource name <<<"$counted"
     created=$(count "$resource" "$name")
     check "$name keeps to its allowance of $resource ($created)" test "$created" -le $((120 + SECONDS - began))
 done
+comes_to "the Deployment says why it creates nothing" 'selector does not match' kn get deployment hashed -o 'jsonpath={.status.conditions}'
+check_equal "and has no ReplicaSet" 0 "$(count replicasets hashed)"
 
 check "the StatefulSet's requests are corrected" kn set resources statefulset/restarted --requests=memory=1Mi
 comes_to "its pod runs" '^Running$' kn get pod restarted-0 -o 'jsonpath={.status.phase}'
