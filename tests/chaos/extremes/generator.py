@@ -84,7 +84,7 @@ def replaced(holder, path, value):
 
 def applied(manifest, changes):
     for change in changes:
-        with contextlib.suppress(LookupError):  # it builds on a change that was refused
+        with contextlib.suppress(LookupError, AttributeError):  # it builds on a change that was refused
             manifest = replaced(manifest, change.path, change.value)
     return manifest
 

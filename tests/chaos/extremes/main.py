@@ -53,7 +53,7 @@ class Run:
         return Tenant(connect(), name, self.generator.seeded(f"{self.seed} {name}", self.taken), self.resources, self.record)
 
     def remaining_namespaces(self):
-        return [tenant.name for tenant in self.deleted if not eventually(tenant.is_gone, pause=0.5)]
+        return [tenant.remains() for tenant in self.deleted if not eventually(tenant.is_gone, pause=0.5)]
 
     def round(self, number):
         """Returns what went wrong. The namespaces of the round before go meanwhile."""

@@ -127,3 +127,11 @@ class Tenant:
         """Shortens the grace periods, but leaves it to the kubelets to stop the pods."""
         self.api.ask("DELETE", f"{self.home}/pods?gracePeriodSeconds=1")
         return self.api.ask("GET", self.home).status == 404
+
+    def remains(self):
+        """Says what keeps the namespace."""
+        status = self.api.ask("GET", self.home).body["status"]  # a string if it has just gone
+        conditions = [item["message"] for item in status.get("conditions", [])] if isinstance(status, dict) else []
+        pods = [(pod["metadata"]["name"], pod["metadata"].get("finalizers"), pod["spec"].get("nodeName"), str(pod["status"])[:2000])
+                for pod in self.api.must("GET", f"{self.home}/pods")["items"]]
+        return f"{self.name}: {conditions} {pods}"

@@ -45,6 +45,8 @@ def annotation_keys():
 
 def numbered(value, n):
     """A value like this one that differs for each n."""
+    if value is None:
+        return None
     if isinstance(value, list):
         return [numbered(item, n) for item in value]
     if isinstance(value, dict):
