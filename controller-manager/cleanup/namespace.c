@@ -17,7 +17,7 @@
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/framework/requests.h"
 
-enum { FINALIZER_ESTIMATE_S = 15, RECHECK_MS = 200, PAGE = 500 };
+enum { FINALIZER_ESTIMATE_S = 15, RECHECK_MS = 200, LONGEST_WAIT_MS = 60000, PAGE = 500 };
 
 struct namespaces {
     struct informer *namespaces, *pods;
@@ -370,6 +370,8 @@ static bool sync_namespace(struct controller *c, const char *key, struct error *
     if (p.remaining.count) {
         log_debug(2, "Content remaining in namespace", "namespace", key, "first", p.remaining.first->key);
         int64_t wait_ms = p.estimate_s ? (p.estimate_s / 2 + 1) * 1000 : RECHECK_MS;
+        if (wait_ms > LONGEST_WAIT_MS) /* a grace period of years may be shortened */
+            wait_ms = LONGEST_WAIT_MS;
         /* Most finalizers are removed within moments. */
         if (!p.has_pods && age + RECHECK_MS < wait_ms)
             wait_ms = age + RECHECK_MS;
