@@ -252,7 +252,7 @@ static bool decide_graceful(const struct resource *r, cJSON *object, const struc
     if (!r->grace_period)
         return false;
     if (meta_deleting(object)) {
-        if (!json_path(object, "metadata.deletionGracePeriodSeconds"))
+        if (!json_int(object, "metadata.deletionGracePeriodSeconds", 0))
             return false;
         /* A running deletion may only be shortened. */
         int64_t period = json_int(object, "metadata.deletionGracePeriodSeconds", 0);
