@@ -84,6 +84,11 @@ class Bystander(threading.Thread):
                 self.seconds.append(time.monotonic() - began)
             time.sleep(0.5)
 
+    def return_to_first_node(self):
+        """Call it while paused, so that the nodes have the same pods as at the start."""
+        self.api.must("PUT", f"{DEPLOYMENTS}/rolling", server("rolling", "rolling", "worker-1"))
+        self.wait_for_rollout("rolling")
+
     def paused(self):
         """For a with statement, during which the bystander is between two cycles."""
         return self.turn

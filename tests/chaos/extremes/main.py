@@ -100,6 +100,7 @@ def main(objects, seed, first_round):
         check_none("the last namespaces are deleted", run.remaining_namespaces())
         with run.bystander.paused():
             check_none("the bystander still works", run.bystander.failures)
+            run.bystander.return_to_first_node()
             check_none("nothing of the tenants is left in the components or on the nodes", run.observer.lasting_surplus())
             check_none("no program has restarted", run.observer.restarted())
     record, seconds = run.record, sorted(run.bystander.seconds)
