@@ -252,10 +252,10 @@ static bool decide_graceful(const struct resource *r, cJSON *object, const struc
     if (!r->grace_period)
         return false;
     if (meta_deleting(object)) {
-        if (!json_int(object, "metadata.deletionGracePeriodSeconds", 0))
+        int64_t period = json_int(object, "metadata.deletionGracePeriodSeconds", 0);
+        if (!period)
             return false;
         /* A running deletion may only be shortened. */
-        int64_t period = json_int(object, "metadata.deletionGracePeriodSeconds", 0);
         int64_t grace = o->has_grace && o->grace < 0 ? 1 : o->grace;
         int64_t at;
         if (!o->has_grace || grace >= period ||
