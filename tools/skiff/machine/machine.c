@@ -199,6 +199,11 @@ bool machine_runs_flow(const struct machine *machine)
     return machine_is_control_plane(machine) && settings_bool(machine->settings, "addons.flow");
 }
 
+bool machine_fails_over_fast(const struct machine *machine)
+{
+    return strcmp(settings_text(machine->settings, "failover"), "fast") == 0;
+}
+
 bool machine_runs_store(const struct machine *machine)
 {
     return machine_is_control_plane(machine) &&

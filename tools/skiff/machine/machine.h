@@ -73,6 +73,7 @@ bool machine_runs_proxy(const struct machine *machine);
 bool machine_has_pod_network(const struct machine *machine); /* Skiff's, not another CNI */
 /* Whether a command waits for, and tests, what needs the pod network. */
 bool machine_awaits_pods(const struct machine *machine);
+bool machine_fails_over_fast(const struct machine *machine); /* false: with Kubernetes' timing */
 bool machine_uses_systemd(const struct machine *machine);
 /* Whether LoadBalancer Services are served on the nodes' own addresses. */
 bool machine_balances_on_nodes(const struct machine *machine);

@@ -151,6 +151,11 @@ static const char *check_backend(const char *text)
                : "must be auto, direct, vxlan, wireguard or none";
 }
 
+static const char *check_failover(const char *text)
+{
+    return one_of(text, "fast,kubernetes") ? NULL : "must be fast or kubernetes";
+}
+
 static const char *check_manager(const char *text)
 {
     return one_of(text, "systemd,runit") ? NULL : "must be systemd or runit";
@@ -170,6 +175,8 @@ const struct setting settings_table[] = {
      "for all components, for example {EnvFiles: false}; workers add theirs to the cluster's"},
     {"controlPlaneEndpoint", TEXT, CLUSTER, &freely, "", settings_check_endpoint,
      "a load balancer or DNS name in front of the API, if you have one"},
+    {"failover", TEXT, CLUSTER, &freely, "fast", check_failover,
+     "or kubernetes, to react to a dead machine as late as Kubernetes does"},
     {"certificateValidityPeriod", DURATION, CLUSTER, &freely, "8760h", NULL,
      "certificates are renewed when a third of this is left, or a year if that is less"},
     {"encryptSecrets", BOOLEAN, CLUSTER, &first_encryption, "true", NULL,
