@@ -7,8 +7,8 @@ core.register_task(function()
     while true do
         core.sleep(1)
         local has_alternative = false
-        for name, server in pairs(core.backends.ready.servers) do
-            local is_ready = server:get_stats().status:match("^UP")
+        for name in pairs(core.backends.any.servers) do
+            local is_ready = core.backends.ready.servers[name]:get_stats().status:match("^UP")
             ready_for[name] = is_ready and (ready_for[name] or 0) + 1 or 0
             unready_for[name] = is_ready and 0 or (unready_for[name] or 0) + 1
             has_alternative = has_alternative or ready_for[name] >= grace_seconds
@@ -16,6 +16,7 @@ core.register_task(function()
         for name, seconds in pairs(unready_for) do
             if has_alternative and seconds >= grace_seconds then
                 core.backends.ready.servers[name]:shut_sess()
+                core.backends.ready.servers[name .. "-unready"]:shut_sess()
                 core.backends.any.servers[name]:shut_sess()
             end
         end

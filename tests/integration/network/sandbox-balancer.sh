@@ -12,7 +12,7 @@ declare -A watch
 
 ask() { "${CURL[@]}" --max-time 30 "https://127.0.0.1:6443/[1-6]" | sort -u | xargs; }
 logged() { grep -E "$1" "$WORK/haproxy.log"; }
-is_down() { logged "/$1 is (UP|DOWN)" | tail -n 1 | grep DOWN; }
+is_down() { logged "ready/$1 is (UP|DOWN)" | tail -n 1 | grep DOWN; }
 all_are_down() { is_down cp-1 && is_down cp-2 && is_down cp-3; }
 watch_each_server() {
     local name
