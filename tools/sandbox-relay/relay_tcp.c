@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
+#include "tools/sandbox-relay/silent_nodes.h"
 
 enum { CONNECTIONS_MAX = 4096, NEXT_TARGET_MS = 250, CONNECT_MS = 20000 };
 
@@ -116,6 +117,7 @@ static void end_connection(struct tcp_connection *connection, bool has_failed)
 static void *serve_connection(void *argument)
 {
     struct tcp_connection *connection = argument;
+    silent_nodes_move_last(&connection->targets);
     cleanup_close int server = connect_to_any(&connection->targets);
     end_connection(connection, server < 0 || !copy_both_ways(connection->client, server));
     return NULL;

@@ -1,20 +1,13 @@
 #include "tools/sandbox-relay/relay_udp.h"
-#include <string.h>
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
-
-/* The IPv6 member covers all bytes of the union. */
-static bool is_same_endpoint(const union endpoint *a, const union endpoint *b)
-{
-    return memcmp((const char *)&a->v6, (const char *)&b->v6, sizeof a->v6) == 0;
-}
 
 /* The client's flow, or else the one to use for it. */
 static struct udp_flow *choose_flow(struct udp_flows *flows, const union endpoint *client)
 {
     struct udp_flow *oldest = flows->items;
     for (struct udp_flow *flow = flows->items; flow < flows->items + flows->count; flow++) {
-        if (is_same_endpoint(&flow->client, client))
+        if (endpoint_equal(&flow->client, client))
             return flow;
         if (flow->used_ms < oldest->used_ms)
             oldest = flow;
@@ -34,8 +27,8 @@ void udp_pass_request(struct udp_flows *flows, int listener, const struct target
     if (size < 0 || !targets->count)
         return;
     struct udp_flow *flow = choose_flow(flows, &client);
-    if (flow->fd < 0 || !is_same_endpoint(&flow->client, &client) ||
-        !is_same_endpoint(&flow->target, &targets->endpoints[0])) {
+    if (flow->fd < 0 || !endpoint_equal(&flow->client, &client) ||
+        !endpoint_equal(&flow->target, &targets->endpoints[0])) {
         mem_cleanup_close(&flow->fd);
         flow->client = client;
         flow->target = targets->endpoints[0];

@@ -21,6 +21,12 @@ bool endpoint_parse(const char *address, int port, union endpoint *out)
     return inet_pton(AF_INET, address, &out->v4.sin_addr) == 1;
 }
 
+/* The IPv6 member covers all bytes of the union. */
+bool endpoint_equal(const union endpoint *a, const union endpoint *b)
+{
+    return memcmp((const char *)&a->v6, (const char *)&b->v6, sizeof a->v6) == 0;
+}
+
 /* A socket stays in the namespace in which it was made, and setns() moves only this thread. */
 static int socket_in(int network, int family, int type)
 {

@@ -16,6 +16,7 @@ union endpoint {
 
 /* False if `address` is NULL or not an IP address. */
 bool endpoint_parse(const char *address, int port, union endpoint *out);
+bool endpoint_equal(const union endpoint *a, const union endpoint *b);
 /* A bound socket of `type`, which listens if it is a stream. -1 on failure. */
 int socket_listen(int network, int type, const union endpoint *local, struct error **err);
 /* A non-blocking socket whose connection may still be in progress. -1 on failure. */
