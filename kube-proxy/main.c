@@ -25,6 +25,7 @@
 #include "kube-proxy/kernel/kernel_support.h"
 #include "kube-proxy/services/localhost_routing.h"
 #include "kube-proxy/network_agent.h"
+#include "kube-proxy/peers/avoidance.h"
 #include "kube-proxy/proxy.h"
 #include "kube-proxy/report.h"
 
@@ -34,7 +35,7 @@ static char *cluster_cidr, *service_cidr, *detect_local_mode, *bridge_interface,
 static char *backend, *cni_conf_dir, *config_file, *offline_dir, *only, *mode;
 static int argument_count;
 static char **arguments;
-static bool cleanup, init_only, behind_nat;
+static bool cleanup, init_only, behind_nat, avoid_silent_nodes;
 static int64_t min_sync_ms = 10, sync_ms = 30000, masquerade_bit = 14;
 static bool network_policy = true, configure_routes = true, masquerade_all, localhost_node_ports = true;
 
@@ -42,6 +43,8 @@ static const struct flag flags[] = {
     {"api-servers-file", FLAG_STRING, &api_servers_file,
      "File with the URLs of all API servers, one per line, to fail over to; kube-proxy keeps it "
      "up to date"},
+    {"avoid-silent-nodes", FLAG_BOOL, &avoid_silent_nodes,
+     "Probe the other nodes, and keep Services' traffic away from those that stop answering"},
     {"behind-nat", FLAG_BOOL, &behind_nat, "Reach the API servers at the public addresses of their Nodes"},
     {"config", FLAG_STRING, &config_file,
      "KubeProxyConfiguration file; flags take precedence. With it, --configure-routes and "
@@ -152,7 +155,7 @@ static bool serve_health(struct proxy *p, struct error **err)
     if (!read_address("healthz-bind-address", healthz_address, 10256, &host, &port, err))
         return false;
     cleanup_free char *address = address_join(host, port);
-    return healthz_serve(address, proxy_check_health, p, err);
+    return healthz_serve(address, proxy_check_health, proxy_serve_avoided, p, err);
 }
 
 static bool serve_metrics(struct proxy *p, struct error **err)
@@ -167,6 +170,7 @@ static bool serve_metrics(struct proxy *p, struct error **err)
                &(struct component_server_options){
                    .bind_address = host, .port = port, .ready = proxy_ready, .userdata = p,
                    .page = {.path = "/failures", .render = report_render_failures},
+                   .second_page = {.path = AVOIDED_NODES_PATH, .render = proxy_render_avoided, .userdata = p},
                    .has_zpages = true},
                err);
 }
@@ -287,6 +291,7 @@ static bool run_proxy(struct error **err)
             .network_policy = network_policy,
             .only_services = only_services,
             .behind_nat = behind_nat,
+            .avoids_silent_nodes = avoid_silent_nodes,
             .api_servers_file = api_servers_file,
         },
         err);

@@ -32,6 +32,7 @@
 #include "kube-proxy/services/health.h"
 #include "kube-proxy/pod-network/kernel_watch.h"
 #include "kube-proxy/kernel/nft.h"
+#include "kube-proxy/peers/avoidance.h"
 #include "kube-proxy/pod-network/pod_network.h"
 #include "kube-proxy/policy/enforcer.h"
 #include "kube-proxy/policy/query_server.h"
@@ -72,6 +73,8 @@ struct proxy {
     struct nft *nft; /* these, the zone and the families' ranges and rules: the sync thread's */
     struct kube_object *node; /* this one as last seen, or NULL; the sync thread's */
     struct health_checks *health;
+    struct avoidance *avoidance;       /* NULL: all nodes are used */
+    struct proxy_avoided_list avoided; /* the sync thread's */
     struct reserved_addresses reserved;
     struct strmap troubled; /* names of the Services for which a problem was reported */
     int64_t revisit_at_ms, revisit_delay_ms;
@@ -240,7 +243,7 @@ static void update_service(struct proxy *p, const char *key)
     struct health_check_state health = {0};
     bool has_unlisted_port = false;
     for (size_t i = 0; i < p->family_count; i++) {
-        const struct proxy_node node = {p->node_name, p->zone, p->families[i].node_ip};
+        const struct proxy_node node = {p->node_name, p->zone, p->families[i].node_ip, p->avoided};
         struct slice_records slices = slice_cache_lock(p->slice_cache, key);
         struct proxy_service *s =
             service ? proxy_service_of_slices(service->json, (struct proxy_slice **)slices.items,
@@ -342,7 +345,7 @@ static void describe_step(void *proxy, const char *resource, const char *key)
         step_summarize(service ? "nftables rules are in place" : "nftables rules were removed");
 }
 
-static void clean_flows(struct proxy *p)
+static void clean_flows(struct proxy *p, bool avoided_changed)
 {
     for (size_t i = 0; i < p->family_count; i++) {
         p->families[i].attempts.rules_changed |= p->rules_changed;
@@ -356,6 +359,8 @@ static void clean_flows(struct proxy *p)
                 log_debug(2, "Forgot stale UDP flows", "count", log_int(deleted));
         }
         rules_udp_clear(&udp);
+        if (avoided_changed)
+            stale_attempts_delete_now(p->families[i].family, p->families[i].table.rules);
     }
 }
 
@@ -442,14 +447,15 @@ static bool follow_own_node(struct proxy *p)
     return changed;
 }
 
-/* Returns whether they have changed. */
-static bool follow_reserved_addresses(struct proxy *p)
+/* Returns whether the reserved addresses have changed. */
+static bool follow_machines(struct proxy *p)
 {
     cleanup_objects struct kube_object_list nodes = {0};
     informer_list(p->nodes, &nodes);
     pthread_mutex_lock(&p->lock);
     cleanup_object struct kube_object *apiservers = kube_object_ref(p->apiservers);
     pthread_mutex_unlock(&p->lock);
+    avoidance_follow(p->avoidance, &nodes, apiservers ? apiservers->json : NULL);
     return reserved_addresses_update(&p->reserved, p->settings, &nodes,
                                      apiservers ? apiservers->json : NULL, p->api_url);
 }
@@ -542,8 +548,10 @@ static void check_kernel(struct proxy *p)
     cni_repair_run(p->cni, changed);
     bool missing = changed.ruleset && programmed &&
                    !(tables_are_ours(p) && (p->only_services || pod_network_has_rules(p->network)));
-    for (size_t i = 0; i < p->family_count && p->families[i].table.is_current; i++)
+    for (size_t i = 0; i < p->family_count && p->families[i].table.is_current; i++) {
         stale_attempts_run(&p->families[i].attempts, p->families[i].family, p->families[i].table.rules);
+        avoidance_check_attempts(p->avoidance, p->families[i].family);
+    }
     p->check_kernel_at_ms = time_monotonic_ms() + KERNEL_WATCH_PERIOD_MS;
     pthread_mutex_lock(&p->lock);
     p->tables_missing |= missing;
@@ -613,7 +621,7 @@ static void *sync_thread(void *arg)
         struct pace pace = pace_begin();
         struct timespec from, to;
         clock_gettime(CLOCK_MONOTONIC, &from);
-        bool looking = began >= look;
+        bool looking = began >= look, avoided_changed = avoidance_refresh(p->avoidance, &p->avoided);
         if (looking) {
             nodes = true;
             bool missing = last != 0 && !tables_are_ours(p);
@@ -627,7 +635,7 @@ static void *sync_thread(void *arg)
             read_own_node(p);
             look_at_options(p);
             bool all = follow_own_node(p) || !p->has_built_services;
-            if (follow_reserved_addresses(p) || all)
+            if (follow_machines(p) || all)
                 update_services(p, !all);
             if (p->behind_nat)
                 use_public_api_addresses(p);
@@ -641,7 +649,7 @@ static void *sync_thread(void *arg)
         span_batch_end(&p->steps, !ok, describe_step, p);
         if (ok) {
             latency_batch_observe(&programming);
-            clean_flows(p);
+            clean_flows(p, avoided_changed);
         }
         if (ok && looking)
             remove_garbage(p);
@@ -790,6 +798,8 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     p->nodes = new_informer(p, o->client, watched_nodes, on_node);
     p->cidrs = new_informer(p, o->client, watched_cidrs, on_service_cidr);
     watch_slices(p, o->client);
+    if (o->avoids_silent_nodes && !o->behind_nat)
+        p->avoidance = avoidance_new(p->node_name, p->settings, p->slice_cache);
     informer_start(p->services);
     informer_start(p->slices);
     informer_start(p->nodes);
@@ -840,6 +850,30 @@ void proxy_check_health(void *proxy, struct proxy_health *out)
         out->families[i] = p->families[i].family == AF_INET ? "IPv4" : "IPv6";
 }
 
+int proxy_render_avoided(const void *proxy, const char *parameter, struct buf *body)
+{
+    (void)parameter;
+    if (!component_enter())
+        return 503;
+    avoidance_render(((const struct proxy *)proxy)->avoidance, body);
+    component_leave();
+    return 200;
+}
+
+unsigned proxy_serve_avoided(void *proxy, const struct health_request *request, struct health_answer *answer)
+{
+    if (!same_text(request->path, AVOIDED_NODES_PATH) || !request->from.family || !component_enter())
+        return 404;
+    const struct proxy *p = proxy;
+    struct cidr_range pods = settings_range(p->settings->cluster_cidr, request->from.family);
+    bool is_allowed = address_equal(&request->from, &request->to) ||
+                      (pods.prefix && address_within(&request->from, &pods.start, pods.prefix));
+    if (is_allowed)
+        avoidance_render(p->avoidance, &answer->json);
+    component_leave();
+    return is_allowed ? 200 : 404;
+}
+
 void proxy_stop(struct proxy *p)
 {
     if (p->queries)
@@ -855,6 +889,8 @@ void proxy_stop(struct proxy *p)
     pthread_cond_signal(&p->changed);
     pthread_mutex_unlock(&p->lock);
     pthread_join(p->thread, NULL);
+    avoidance_free(p->avoidance);
+    free(p->avoided.items);
     informer_free(p->services);
     object_feed_free(p->slice_feed);
     slice_cache_free(p->slice_cache);

@@ -20,6 +20,7 @@ struct proxy_options {
     bool network_policy;             /* enforce NetworkPolicies too */
     bool only_services;              /* leave routes, policies and the bridge to network_agent.h */
     bool behind_nat;
+    bool avoids_silent_nodes;
     const char *api_servers_file; /* behind NAT, it gets the public addresses; may be NULL */
 };
 struct proxy *proxy_start(const struct proxy_options *o, struct error **err);
@@ -27,5 +28,9 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err);
 bool proxy_ready(void *proxy, struct error **why);
 /* Is what the API says in the kernel? Whoever finds that it isn't has it brought there at once. */
 void proxy_check_health(void *proxy, struct proxy_health *out);
+/* Renders AVOIDED_NODES_PATH (struct component_page). */
+int proxy_render_avoided(const void *proxy, const char *parameter, struct buf *body);
+/* Serves the same on the health port, but only to this machine and to pods. */
+health_page_fn proxy_serve_avoided;
 void proxy_stop(
     struct proxy *p); /* leaves all rules in place: connections go on without this process */

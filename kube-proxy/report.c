@@ -48,6 +48,13 @@ static bool is_new_warning(const char *warning)
     return strmap_add(&state.warnings, warning);
 }
 
+static bool start_recorder(void)
+{
+    if (state.client && !state.recorder)
+        state.recorder = recorder_new(state.client, "kube-proxy", state.node_name);
+    return state.recorder != NULL;
+}
+
 void report_warning(const cJSON *object, const char *reason, const char *fmt, ...)
 {
     char message[1024];
@@ -62,12 +69,29 @@ void report_warning(const cJSON *object, const char *reason, const char *fmt, ..
     pthread_mutex_lock(&state.lock);
     if (is_new_warning(warning)) {
         log_warn(message, "kind", json_str_or(object, "kind", ""), "object", name);
-        if (state.client && !state.recorder)
-            state.recorder = recorder_new(state.client, "kube-proxy", state.node_name);
-        if (state.recorder)
+        if (start_recorder())
             recorder_event(state.recorder, object, "Warning", reason, "%s", message);
     }
     pthread_mutex_unlock(&state.lock);
+}
+
+void report_node_event(const char *node, const char *type, const char *reason, const char *fmt, ...)
+{
+    if (!node)
+        return;
+    cleanup_json cJSON *object = cJSON_CreateObject();
+    json_set_str(object, "apiVersion", "v1");
+    json_set_str(object, "kind", "Node");
+    json_set_str(object, "metadata.name", node);
+    json_set_str(object, "metadata.uid", node); /* as the kubelet does, for `kubectl describe` */
+    va_list arguments;
+    va_start(arguments, fmt);
+    pthread_mutex_lock(&state.lock);
+    if (start_recorder())
+        recorder_event_from(state.recorder, state.node_name, object, NULL, type, reason, fmt,
+                            arguments);
+    pthread_mutex_unlock(&state.lock);
+    va_end(arguments);
 }
 
 void report_result(enum report_part part, const struct error *failure)

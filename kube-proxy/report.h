@@ -18,6 +18,10 @@ void report_warning(const cJSON *object, const char *reason, const char *fmt, ..
     __attribute__((format(printf, 3, 4)));
 enum { REPORT_REPEAT_MS = 10 * 60 * 1000 };
 
+/* Records an Event about the Node with that name. With NULL it does nothing. */
+void report_node_event(const char *node, const char *type, const char *reason, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+
 enum report_part { REPORT_SERVICES, REPORT_POLICIES, REPORT_POD_NETWORK, REPORT_PART_COUNT };
 /* Call it after each attempt to program a part, with NULL after a success. An attempt that only
  * left out or closed a bad object is a success. */

@@ -32,7 +32,7 @@ struct component_server {
     bool (*ready)(void *userdata, struct error **why);
     bool (*healthy)(void *userdata, struct error **why);
     void *userdata;
-    struct component_page page;
+    struct component_page page, second_page;
     bool has_client_ca, authorizes_certificates, has_short_paths, has_zpages;
     char *open_paths;
 };
@@ -44,6 +44,7 @@ struct page_request {
     const char *token; /* the connection's; NULL until the API is asked about it */
     cJSON *user;       /* the same for the user of a certificate */
     atomic_int status; /* what came of that, or of rendering the component's own page */
+    const struct component_page *page;
     const char *value; /* of that page's parameter */
     struct buf body;
     const char *warning; /* the response's header, or NULL */
@@ -187,20 +188,20 @@ static enum MHD_Result serve_protected(struct page_request *r)
 static void *render_own_page(void *request)
 {
     struct page_request *r = request;
-    const struct component_page *page = &r->server->page;
+    const struct component_page *page = r->page;
     resume_request(r, page->render(page->userdata, r->value, &r->body));
     return NULL;
 }
 
-static enum MHD_Result serve_own_page(struct page_request *r)
+static enum MHD_Result serve_own_page(struct page_request *r, const struct component_page *page)
 {
     unsigned status = (unsigned)atomic_load(&r->status);
     if (status == 200)
         return reply_as(r, status, "application/json", buf_str(&r->body));
     if (status)
         return reply_text(r, status, status == 429 ? "too many requests\n" : buf_str(&r->body));
-    const char *name = r->server->page.parameter;
-    r->value = MHD_lookup_connection_value(r->connection, MHD_GET_ARGUMENT_KIND, name);
+    r->page = page;
+    r->value = MHD_lookup_connection_value(r->connection, MHD_GET_ARGUMENT_KIND, page->parameter);
     return suspend_request(r, render_own_page);
 }
 
@@ -249,7 +250,9 @@ static enum MHD_Result serve_page(void *server, struct MHD_Connection *connectio
     if (r->server->has_short_paths && !strcmp(path, "/ready"))
         return serve_readiness(r, "OK");
     if (r->server->page.path && !strcmp(path, r->server->page.path))
-        return serve_own_page(r);
+        return serve_own_page(r, &r->server->page);
+    if (r->server->second_page.path && !strcmp(path, r->server->second_page.path))
+        return serve_own_page(r, &r->server->second_page);
     r->path = path;
     if (!strcmp(path, "/metrics") || !strcmp(path, "/metrics/slis") ||
         (r->server->has_zpages && zpages_has(path)))
@@ -385,6 +388,7 @@ struct component_server *component_serve(const struct component_server_options *
     s->ready = o->ready;
     s->healthy = o->healthy;
     s->page = o->page;
+    s->second_page = o->second_page;
     s->client = o->client;
     s->userdata = o->userdata;
     s->has_client_ca = o->client_ca_file != NULL;

@@ -34,7 +34,7 @@ struct component_server_options {
     bool (*ready)(void *userdata, struct error **why);   /* /readyz; NULL: ready once started */
     bool (*healthy)(void *userdata, struct error **why); /* /healthz and /livez; NULL: always */
     void *userdata;
-    struct component_page page;
+    struct component_page page, second_page;
     bool has_zpages; /* /flagz and /statusz, protected like /metrics */
 };
 #define COMPONENT_SERVER_PATHS "/healthz,/livez,/metrics,/readyz"

@@ -1,6 +1,7 @@
 #include "common/network/proxy_slice.h"
 #include <netinet/in.h>
 #include <string.h>
+#include "common/base/fnv.h"
 #include "common/base/legacy_address.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -18,6 +19,16 @@ bool proxy_protocol_parse(const char *text, uint8_t *protocol)
     else
         return false;
     return true;
+}
+
+uint64_t proxy_machine_of_node(const char *name)
+{
+    return fnv64(FNV64_START, name, strlen(name));
+}
+
+uint64_t proxy_machine_of_address(const struct address *ip)
+{
+    return fnv64(FNV64_START, ip, sizeof *ip);
 }
 
 static void add_port(struct proxy_slice *slice, const cJSON *port)
@@ -64,7 +75,9 @@ static void add_endpoint(struct proxy_slice *slice, const cJSON *endpoint, const
     e->ready = json_bool(conditions, "ready", true);
     e->serving = json_bool(conditions, "serving", true);
     e->terminating = json_bool(conditions, "terminating", false);
-    e->has_node = json_str(endpoint, "nodeName") != NULL;
+    const char *node = json_str(endpoint, "nodeName");
+    e->has_node = node != NULL;
+    e->machine = node ? proxy_machine_of_node(node) : proxy_machine_of_address(&e->ip);
     e->local = strcmp(json_str_or(endpoint, "nodeName", ""), node_name) == 0;
     e->has_node_hints = cJSON_GetArraySize(json_get(hints, "forNodes")) > 0;
     e->hinted_here = json_find(json_get(hints, "forNodes"), "name", node_name);

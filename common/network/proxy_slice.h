@@ -10,7 +10,12 @@
 #define PROXY_SLICE_FIELDS                                                                         \
     "addressType ports endpoints.addresses endpoints.conditions endpoints.nodeName endpoints.hints"
 
+/* Identifies the machine that an endpoint is on: by its nodeName, or without one by its address. */
+uint64_t proxy_machine_of_node(const char *name);
+uint64_t proxy_machine_of_address(const struct address *ip);
+
 struct proxy_slice_endpoint {
+    uint64_t machine;
     struct address ip; /* none if it is not an address of the slice's family */
     bool ready : 1;
     bool serving : 1;

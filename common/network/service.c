@@ -1,6 +1,7 @@
 /* Turns a Service and its EndpointSlices into frontends and endpoint groups, one port and one IP
  * family at a time. A group takes the ready endpoints, narrowed by a Local traffic policy or else
- * by topology hints; only if there are none does it take terminating ones that still serve. */
+ * by topology hints; only if there are none does it take terminating ones that still serve. Of
+ * either kind, those on avoided machines count only if there are no others. */
 #include "common/network/service.h"
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -9,6 +10,7 @@
 #include "common/base/legacy_address.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 #include "common/base/strmap.h"
 
 static bool parse_ip(const char *text, int family, struct address *ip)
@@ -147,13 +149,49 @@ static struct candidates find_candidates(const struct builder *b, const char *po
     return c;
 }
 
+/* --- avoided machines --- */
+
+int proxy_avoided_compare(const void *left, const void *right)
+{
+    const struct proxy_avoided *a = left, *b = right;
+    return (a->machine > b->machine) - (a->machine < b->machine);
+}
+
+static enum proxy_suspicion suspicion_of(const struct builder *b, const struct proxy_slice_endpoint *e)
+{
+    const struct proxy_avoided_list *list = &b->node->avoided;
+    const struct proxy_avoided *found = array_search(&(struct proxy_avoided){.machine = e->machine}, list->items,
+                                                     list->count, sizeof *found, proxy_avoided_compare);
+    return found ? found->suspicion : SUSPICION_NONE;
+}
+
+/* Which endpoints count: those that are ready; if there is none in the whole group, those that
+ * still serve while terminating (KEP-1669). */
+enum pass { PASS_READY, PASS_SERVING_TERMINATING };
+
+static bool belongs_to_pass(const struct proxy_slice_endpoint *e, enum pass pass)
+{
+    return pass == PASS_READY ? e->ready : e->serving && e->terminating;
+}
+
+static enum proxy_suspicion least_suspicion(const struct builder *b, const struct candidates *c, enum pass pass)
+{
+    enum proxy_suspicion least = SUSPICION_DOWN;
+    for (size_t i = 0; i < c->all.count && least != SUSPICION_NONE; i++) {
+        const struct proxy_slice_endpoint *e = c->origins[i].endpoint;
+        if (belongs_to_pass(e, pass) && suspicion_of(b, e) < least)
+            least = suspicion_of(b, e);
+    }
+    return least;
+}
+
 /* --- hints: endpoints meant for this node or zone
  * https://kubernetes.io/docs/concepts/services-networking/topology-aware-routing/ --- */
 
 enum hints { HINTS_NONE, HINTS_NODE, HINTS_ZONE };
 
 /* Hints only help when each ready endpoint has them and one of them is meant for here. */
-static enum hints useful_hints(const struct builder *b, const struct candidates *c)
+static enum hints useful_hints(const struct builder *b, const struct candidates *c, enum proxy_suspicion least)
 {
     bool nodes = true, zones = *b->node->zone != 0, this_node = false, this_zone = false;
     for (size_t i = 0; i < c->all.count && (nodes || zones); i++) {
@@ -162,6 +200,8 @@ static enum hints useful_hints(const struct builder *b, const struct candidates 
             continue;
         nodes = nodes && e->has_node_hints;
         zones = zones && e->zone_hints;
+        if (suspicion_of(b, e) > least)
+            continue;
         this_node = this_node || e->hinted_here;
         this_zone = this_zone || (zones && proxy_slice_hints_zone(c->origins[i].slice, e, b->node->zone));
     }
@@ -172,17 +212,14 @@ static enum hints useful_hints(const struct builder *b, const struct candidates 
 
 /* --- groups --- */
 
-/* Which endpoints count: those that are ready; if there is none in the whole group, those that
- * still serve while terminating (KEP-1669). */
-enum pass { PASS_READY, PASS_SERVING_TERMINATING };
-
 static void collect_endpoints(const struct builder *b, struct proxy_group *g,
                               const struct candidates *c, bool only_local, enum pass pass)
 {
-    enum hints hints = only_local || pass != PASS_READY ? HINTS_NONE : useful_hints(b, c);
+    enum proxy_suspicion least = least_suspicion(b, c, pass);
+    enum hints hints = only_local || pass != PASS_READY ? HINTS_NONE : useful_hints(b, c, least);
     for (size_t i = 0; i < c->all.count; i++) {
         const struct proxy_slice_endpoint *e = c->origins[i].endpoint;
-        if (pass == PASS_READY ? !e->ready : !e->serving || !e->terminating)
+        if (!belongs_to_pass(e, pass) || suspicion_of(b, e) > least)
             continue;
         if (only_local && !e->local) {
             g->elsewhere = true;
@@ -223,9 +260,12 @@ static size_t add_group(struct builder *b, const cJSON *port, uint8_t protocol,
 static size_t add_serving_group(struct builder *b, const cJSON *port, const struct candidates *c)
 {
     struct proxy_group *g = new_group(b, port, IPPROTO_UDP, "/serving");
-    for (size_t i = 0; i < c->all.count; i++)
-        if (c->origins[i].endpoint->serving)
+    bool are_all_down = least_suspicion(b, c, PASS_READY) == SUSPICION_DOWN;
+    for (size_t i = 0; i < c->all.count; i++) {
+        const struct proxy_slice_endpoint *e = c->origins[i].endpoint;
+        if (e->serving && (are_all_down || suspicion_of(b, e) != SUSPICION_DOWN))
             add_endpoint(g, c->all.endpoints[i]);
+    }
     return b->out->group_count - 1;
 }
 

@@ -83,11 +83,24 @@ struct proxy_service {
     size_t local_ready;   /* endpoints of this node, for the answer */
 };
 
+/* A group has only the endpoints with the least suspicion that it can get. */
+enum proxy_suspicion { SUSPICION_NONE, SUSPICION_RECOVERING, SUSPICION_DOWN };
+struct proxy_avoided {
+    uint64_t machine; /* see proxy_slice.h */
+    enum proxy_suspicion suspicion;
+};
+struct proxy_avoided_list {
+    struct proxy_avoided *items; /* sorted by proxy_avoided_compare() */
+    size_t count;
+};
+int proxy_avoided_compare(const void *left, const void *right);
+
 /* The node that it is seen from. */
 struct proxy_node {
     const char *name;
     const char *zone;  /* "" when it has none */
     struct address ip; /* its primary address in the family, if known */
+    struct proxy_avoided_list avoided;
 };
 /* family: AF_INET or AF_INET6; only addresses of that family count. NULL when there is nothing to
  * do for the Service in it (headless, ExternalName, another proxy's, malformed). */

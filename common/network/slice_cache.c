@@ -1,3 +1,6 @@
+/* Each slice is known twice: by its own key, so that an update finds the record that it replaces,
+ * and in the list of its Service. Only the lists are shared with readers, so a slice is parsed and
+ * released without the lock. */
 #include "common/network/slice_cache.h"
 #include <pthread.h>
 #include <string.h>
@@ -128,6 +131,22 @@ void slice_cache_set(void *slice_cache, const char *key, const cJSON *slice)
         notify(cache, now->service_key);
     }
     free_slice(cache, old);
+}
+
+void slice_cache_visit(struct slice_cache *cache, bool (*visit)(void *userdata, const void *record),
+                       void *userdata)
+{
+    cleanup_strmap struct strmap changed = {0};
+    pthread_mutex_lock(&cache->lock);
+    STRMAP_EACH (service, &cache->services) {
+        const struct slice_records *records = service->value;
+        for (size_t i = 0; i < records->count; i++)
+            if (visit(userdata, records->items[i]))
+                strmap_add(&changed, service->key);
+    }
+    pthread_mutex_unlock(&cache->lock);
+    STRMAP_EACH (service, &changed)
+        notify(cache, service->key);
 }
 
 struct slice_records slice_cache_lock(struct slice_cache *cache, const char *service_key)

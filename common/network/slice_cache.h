@@ -2,6 +2,7 @@
  * however many the Service has. Thread-safe, with one thread that calls slice_cache_set(). */
 #pragma once
 #include <cjson/cJSON.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns "namespace/service", or NULL if the slice belongs to no Service. The caller frees it. */
@@ -21,6 +22,11 @@ struct slice_cache *slice_cache_new(const struct slice_cache_handlers *handlers)
 void slice_cache_free(struct slice_cache *cache);
 /* An object_feed_fn. The slice needs its metadata.labels; NULL removes it. */
 void slice_cache_set(void *cache, const char *key, const cJSON *slice);
+
+/* Calls `visit` for each record, with the lock held. Afterwards it calls the handler `changed` for
+ * the Services of those for which it returned true. Any thread. */
+void slice_cache_visit(struct slice_cache *cache, bool (*visit)(void *userdata, const void *record),
+                       void *userdata);
 
 struct slice_records {
     void **items;

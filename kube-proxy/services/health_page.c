@@ -36,15 +36,18 @@ static size_t descriptor_limit(void)
 
 static struct health_request describe_request(struct MHD_Connection *connection, const char *path)
 {
-    struct sockaddr_storage to = {0};
+    struct sockaddr_storage from = {0}, to = {0};
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
     if (!info ||
-        getsockname(info->connect_fd, (struct sockaddr *)&to, &(socklen_t){sizeof to}) != 0)
+        getsockname(info->connect_fd, (struct sockaddr *)&to, &(socklen_t){sizeof to}) != 0 ||
+        getpeername(info->connect_fd, (struct sockaddr *)&from, &(socklen_t){sizeof from}) != 0)
         return (struct health_request){.path = path};
     in_port_t port = to.ss_family == AF_INET ? ((struct sockaddr_in *)&to)->sin_port
                                              : ((struct sockaddr_in6 *)&to)->sin6_port;
-    return (struct health_request){path, ntohs(port), address_of_socket(&to).family == AF_INET6};
+    struct address own = address_of_socket(&to);
+    return (struct health_request){path, ntohs(port), own.family == AF_INET6,
+                                   address_of_socket(&from), own};
 }
 
 static enum MHD_Result serve_page(void *server, struct MHD_Connection *connection, const char *path,

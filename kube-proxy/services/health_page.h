@@ -1,6 +1,7 @@
 /* The small plain-HTTP servers that load balancers ask, by libmicrohttpd. */
 #pragma once
 #include <stdbool.h>
+#include "common/base/address.h"
 #include "common/base/buf.h"
 #include "common/base/error.h"
 
@@ -8,6 +9,7 @@ struct health_request {
     const char *path;
     int port; /* at which it arrived */
     bool is_v6;
+    struct address from, to;
 };
 struct health_answer {
     struct buf json;

@@ -6,10 +6,10 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
-#include "kube-proxy/services/health_page.h"
 
 struct healthz {
     void (*check)(void *userdata, struct proxy_health *out);
+    health_page_fn *other_pages;
     void *userdata;
     struct metric *healthz_total, *livez_total;
 };
@@ -29,7 +29,7 @@ static unsigned report_health(void *userdata, const struct health_request *reque
     struct healthz *s = userdata;
     bool healthz = strcmp(path, "/healthz") == 0;
     if (!healthz && strcmp(path, "/livez") != 0)
-        return 404;
+        return s->other_pages(s->userdata, request, answer);
     struct proxy_health health = {0};
     if (component_enter()) {
         s->check(s->userdata, &health);
@@ -55,11 +55,12 @@ static unsigned report_health(void *userdata, const struct health_request *reque
 }
 
 bool healthz_serve(const char *address, void (*check)(void *userdata, struct proxy_health *out),
-                   void *userdata, struct error **err)
+                   health_page_fn *other_pages, void *userdata, struct error **err)
 {
     struct healthz *s = mem_alloc(sizeof *s);
     *s = (struct healthz){
         .check = check,
+        .other_pages = other_pages,
         .userdata = userdata,
         .healthz_total = metric_new(METRIC_COUNTER, "kubeproxy_proxy_healthz_total",
                                     "Cumulative proxy healthz HTTP status", "code", NULL),

@@ -1,10 +1,11 @@
 /* /healthz and /livez as load balancers and people know them of kube-proxy: 200 or 503, and in JSON
- * since when. Nothing else is served there, as the port is open to everybody. */
+ * since when. The port is open to everybody. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include "common/base/error.h"
+#include "kube-proxy/services/health_page.h"
 
 struct proxy_health {
     bool healthy;            /* the rules are in the kernel, and no change waits for too long */
@@ -13,6 +14,7 @@ struct proxy_health {
     const char *families[2]; /* "IPv4", "IPv6" */
     size_t family_count;
 };
-/* address: "0.0.0.0:10256". check is called on the server's thread. */
+/* address: "0.0.0.0:10256". check is called on the server's thread, and so is other_pages for
+ * all other paths. */
 bool healthz_serve(const char *address, void (*check)(void *userdata, struct proxy_health *out),
-                   void *userdata, struct error **err);
+                   health_page_fn *other_pages, void *userdata, struct error **err);

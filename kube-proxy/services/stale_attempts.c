@@ -6,7 +6,7 @@
 
 struct scan {
     const struct rules *rules;
-    const struct strmap *earlier;
+    const struct strmap *earlier; /* NULL: one finding is enough */
     struct strmap suspects;
 };
 
@@ -40,10 +40,25 @@ static bool should_delete(void *userdata, const struct conntrack_attempt *attemp
         return false;
     char id[16];
     snprintf(id, sizeof id, "%" PRIu32, attempt->id);
-    if (strmap_has(scan->earlier, id))
+    if (!scan->earlier || strmap_has(scan->earlier, id))
         return true;
     strmap_add(&scan->suspects, id);
     return false;
+}
+
+static void delete_attempts(int family, struct scan *scan)
+{
+    cleanup_error struct error *err = NULL;
+    int deleted = conntrack_delete_attempts(family, should_delete, scan, &err);
+    if (deleted < 0)
+        log_error("Could not delete stale connection attempts", "err", error_message(err));
+    else if (deleted > 0)
+        log_debug(2, "Deleted stale connection attempts", "count", log_int(deleted));
+}
+
+void stale_attempts_delete_now(int family, const struct rules *rules)
+{
+    delete_attempts(family, &(struct scan){.rules = rules});
 }
 
 void stale_attempts_run(struct stale_attempts *attempts, int family, const struct rules *rules)
@@ -51,12 +66,7 @@ void stale_attempts_run(struct stale_attempts *attempts, int family, const struc
     if (!attempts->rules_changed && attempts->suspects.count == 0)
         return;
     struct scan scan = {.rules = rules, .earlier = &attempts->suspects};
-    cleanup_error struct error *err = NULL;
-    int deleted = conntrack_delete_attempts(family, should_delete, &scan, &err);
-    if (deleted < 0)
-        log_error("Could not delete stale connection attempts", "err", error_message(err));
-    else if (deleted > 0)
-        log_debug(2, "Deleted stale connection attempts", "count", log_int(deleted));
+    delete_attempts(family, &scan);
     stale_attempts_clear(attempts);
     attempts->suspects = scan.suspects;
 }

@@ -17,4 +17,6 @@ struct stale_attempts {
  * when two runs in a row find it stale, so a terminating endpoint has time to answer. It does
  * nothing unless the rules have changed or there are suspects. Failures are logged. */
 void stale_attempts_run(struct stale_attempts *attempts, int family, const struct rules *rules);
+/* Deletes all that are stale at this moment, for when a node is known not to answer. */
+void stale_attempts_delete_now(int family, const struct rules *rules);
 void stale_attempts_clear(struct stale_attempts *attempts);
