@@ -1,14 +1,15 @@
 /* A round is up to PROBE_WAVES waves of connections, a fifth of the timeout apart. It ends with the
  * first answer of a component. The first two waves are always sent, and further ones only while
- * nothing at all has come back. */
+ * no pod has been reached. */
 #include "kube-proxy/peers/probe.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
-/* The discard service's. Applications are not probed, as some count aborted connections. */
-enum { CLOSED_PORT = 9 };
+/* The kubelet listens on it only at 127.0.0.1, and no Service can have it at a node's address. The
+ * ports of applications are not probed, as some count aborted connections. */
+enum { CLOSED_PORT = 10248 };
 
 /* An HTTP server answers this with an error, and a TLS server closes the connection. */
 static const char request[] = "HEAD /probe HTTP/1.0\r\n\r\n";
@@ -61,8 +62,7 @@ static void send_wave(struct probe *probe, int64_t now_ms)
 
 static bool has_more_waves(const struct probe *probe)
 {
-    bool was_reached = probe->kernel_answered || probe->pod_answered;
-    return probe->waves < (was_reached ? 2 : PROBE_WAVES);
+    return probe->waves < (probe->pod_answered ? 2 : PROBE_WAVES);
 }
 
 /* A component gets the whole timeout from the moment its connection was accepted. */
@@ -95,6 +95,8 @@ static bool handle_event(struct probe *probe, size_t index, int64_t now_ms)
         probe->answered_port = target->port;
     if (was_connected || target->kind != TARGET_COMPONENT)
         probe->slowest_ms = MAX(probe->slowest_ms, now_ms - target->opened_ms);
+    for (size_t i = 0; i < PROBE_PORTS_MAX; i++)
+        probe->refused[i] |= failure == ECONNREFUSED && probe->targets.ports[i] == target->port;
     if (was_connected || failure || target->kind != TARGET_COMPONENT)
         return false;
     note_accepted(probe, target, now_ms);
@@ -148,8 +150,11 @@ enum probe_result probe_finish(struct probe *probe)
             close(probe->fds[i].fd);
     probe->count = 0;
     int hanging = 0;
-    for (size_t i = 0; i < PROBE_PORTS_MAX; i++)
+    bool may_run = false; /* some component */
+    for (size_t i = 0; i < PROBE_PORTS_MAX; i++) {
         hanging += probe->accepted[i];
+        may_run |= probe->targets.ports[i] && (probe->accepted[i] || !probe->refused[i]);
+    }
     if (probe->answered_port)
         return PROBE_ANSWERED;
     if (probe->was_not_sent)
@@ -158,5 +163,5 @@ enum probe_result probe_finish(struct probe *probe)
         return PROBE_FROZEN;
     if (probe->pod_answered)
         return PROBE_POD_REACHED;
-    return probe->kernel_answered ? PROBE_KERNEL_ONLY : PROBE_SILENT;
+    return probe->kernel_answered && may_run ? PROBE_KERNEL_ONLY : PROBE_SILENT;
 }

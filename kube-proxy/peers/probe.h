@@ -12,10 +12,10 @@
 enum probe_result {
     PROBE_ANSWERED,    /* a component has answered */
     PROBE_POD_REACHED, /* no component has, but a pod's network stack */
-    PROBE_KERNEL_ONLY, /* the machine has refused a connection, or one component hangs */
+    PROBE_KERNEL_ONLY, /* only the machine's own: a firewall, or one component hangs */
     PROBE_FROZEN,      /* connections to two components were accepted, and neither has answered */
-    PROBE_SILENT,
-    PROBE_NOT_SENT, /* this machine could not open a socket */
+    PROBE_SILENT,      /* nothing has answered, or no component runs and no pod is reached */
+    PROBE_NOT_SENT,    /* this machine could not open a socket */
 };
 
 enum { PROBE_PORTS_MAX = 3, PROBE_PODS_MAX = 3, PROBE_WAVES = 4 };
@@ -42,7 +42,8 @@ struct probe {
     struct pollfd fds[PROBE_SOCKETS_MAX]; /* the caller polls the first `count` */
     struct probe_socket sockets[PROBE_SOCKETS_MAX];
     size_t count;
-    bool accepted[PROBE_PORTS_MAX], kernel_answered, pod_answered, was_not_sent;
+    bool accepted[PROBE_PORTS_MAX], refused[PROBE_PORTS_MAX];
+    bool kernel_answered, pod_answered, was_not_sent;
     uint16_t answered_port; /* 0: no component has answered */
     int64_t slowest_ms;     /* the longest time that an answer has taken */
 };

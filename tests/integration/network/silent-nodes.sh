@@ -123,6 +123,14 @@ comes_to "it gets no traffic" '^on-a1 on-b1$' answering_pods 10.96.0.10
 kill -CONT "${PROXY[a2]}" "${KUBELET[a2]}"
 comes_to_avoid "it returns" ''
 
+echo "-- a machine that has restarted at once"
+control_plane_kill "${KUBELET[b1]}"
+stop_proxy b1
+on b1 ip link set cni0 down
+comes_to_avoid "it is found although its kernel refuses connections" ' b1=silent'
+api_status /api/v1/nodes/b1 -X DELETE >/dev/null
+comes_to_avoid "it is forgotten with its Node" ''
+
 echo "-- a large cluster"
 # Link 3 leads nowhere. At two probes a second for each node, this many would need 2,000 connections a second.
 add_link 3
@@ -132,7 +140,7 @@ for ((i = 0; i < 1000; i++)); do
     echo "data = \"{apiVersion: v1, kind: Node, metadata: {name: n$i}, status: {addresses: [{type: InternalIP, address: 10.3.0.2}]}}\""
     ((i == 999)) || echo next
 done | curl -sS --config -
-check_equal "it has 1,003 nodes" 1003 "$(api_get /api/v1/nodes '.items | length')"
+check_equal "it has 1,002 nodes" 1002 "$(api_get /api/v1/nodes '.items | length')"
 before=$(opened_connections) began=$SECONDS
 sleep 3
 # 32 rounds are open at a time, each with at most 22 connections in 1.5 s.
