@@ -65,7 +65,7 @@ export work
 
 # README.md comes first, because it sets KUBECONFIG and PATH. sandbox.md switches a host off, so it runs at the very end.
 pages=(README.md docs/*/{installing,how-it-works,troubleshooting,flow,networking,ingress,storage,security,workloads,nodes}.md
-    docs/*/{extending,api-server,store,migrating,unattended,architecture,compatibility,performance}.md
+    docs/*/{extending,api-server,store,migrating,unattended,failover,architecture,compatibility,performance}.md
     docs/README.md docs/*/{monitoring,testing,prepared-clusters,faults,flow-reference,networking-reference,sharing,systems,versions}.md)
 other_pages=(docs/*/{first-application,sandbox}.md # run below
     docs/*/{backup,certificates}.md                # tests/e2e/operating.sh and tests/integration/machines/machine.sh
