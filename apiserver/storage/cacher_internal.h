@@ -93,6 +93,7 @@ struct waiter {
 struct storage {
     struct etcd_client *etcd;
     struct etcd_watch *watch;
+    struct etcd_monitor *monitor;
     struct cache **caches; /* of the built-in resources: they stay as they are */
     size_t cache_count;
     pthread_mutex_t custom_mutex;

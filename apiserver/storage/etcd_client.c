@@ -24,6 +24,8 @@
 #define WATCH_LINE_MAX     ((size_t)512 * 1024 * 1024)
 #define IDLE_MAX           32 /* as many as there are workers to ask */
 #define IDLE_MS            10000
+#define ELECTION_MS        3000 /* a request that fails later than this blames the majority */
+#define NO_MAJORITY        "NoMajority"
 #define JSON_HEADER        "Content-Type: application/json\r\n"
 #define PROTOBUF           "application/x-protobuf"
 
@@ -33,7 +35,7 @@ static struct etcd_server new_server(const char *url, bool secure)
     size_t n = strlen(url);
     while (n && url[n - 1] == '/')
         n--;
-    struct etcd_server s = {.name = mem_strndup(url, n)};
+    struct etcd_server s = {.name = mem_strndup(url, n), .interrupt_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
     if (!strncmp(s.name, unix_scheme, sizeof unix_scheme - 1)) {
         s.socket = s.name + sizeof unix_scheme - 1;
         s.url = mem_strdup("http://localhost");
@@ -72,6 +74,8 @@ void etcd_client_free(struct etcd_client *c)
     for (unsigned i = 0; i < c->server_count; i++) {
         free(c->servers[i].url);
         free(c->servers[i].name);
+        if (c->servers[i].interrupt_fd >= 0)
+            close(c->servers[i].interrupt_fd);
     }
     free(c->servers);
     free(c);
@@ -102,7 +106,7 @@ static uint64_t succeeded_at(const char *answer)
 /* One try with one server. ETCD_FAILED with *elsewhere set: not done, another server may do it.
  * revision: NULL unless it is a transaction. protobuf: NULL unless that form is accepted. */
 static enum etcd_outcome try_once(struct etcd_client *c, unsigned server, const char *path,
-                                  const char *body, bool again, int timeout_ms, uint64_t *revision,
+                                  const char *body, bool again, int timeout_ms, int wake_fd, uint64_t *revision,
                                   struct buf *protobuf, cJSON **answer, bool *elsewhere, struct error **err)
 {
     struct etcd_server *to = &c->servers[server];
@@ -115,6 +119,7 @@ static enum etcd_outcome try_once(struct etcd_client *c, unsigned server, const 
                              .body_len = strlen(body),
                              .connect_timeout_ms = adaptive_timeout_ms(&to->timeout, CONNECT_TIMEOUT_MS),
                              .timeout_ms = timeout_ms,
+                             .wake_fd = wake_fd,
                              .repeatable = again};
     cleanup_http_response struct http_response r = {0};
     cleanup_error struct error *why = NULL;
@@ -150,14 +155,30 @@ static enum etcd_outcome try_once(struct etcd_client *c, unsigned server, const 
     return ETCD_FAILED;
 }
 
+/* False, with no error, if the store may have a leader or is only electing one. */
+static bool report_no_majority(const struct etcd_client *c, struct error **err)
+{
+    int64_t since_ms = c->leaderless_since_ms, now = time_monotonic_ms();
+    if (!since_ms || now - since_ms < ELECTION_MS)
+        return false;
+    error_set(err, 503, NO_MAJORITY,
+              "the store has no majority: it has had no leader for %lld seconds, and needs more than "
+              "half of its members running and connected",
+              (long long)(now - since_ms) / 1000);
+    return true;
+}
+
 static enum etcd_outcome call_with_failover(struct etcd_client *c, const char *path,
                                             const char *body, bool again, int timeout_ms,
                                             uint64_t *revision, struct buf *protobuf, cJSON **answer,
                                             struct error **err)
 {
     int64_t deadline = time_monotonic_ms() + timeout_ms;
-    enum etcd_outcome outcome;
+    enum etcd_outcome outcome = ETCD_FAILED;
     for (unsigned tries = 1;; tries++) {
+        if (c->has_no_majority && report_no_majority(c, err))
+            break;
+        etcd_note_waiting(c);
         cleanup_error struct error *why = NULL;
         unsigned server = atomic_load(&c->current) % c->server_count;
         int64_t left = deadline - time_monotonic_ms();
@@ -165,7 +186,10 @@ static enum etcd_outcome call_with_failover(struct etcd_client *c, const char *p
                                        timeout_ms >= 60000 ? LONG_TRY_MS : TRY_TIMEOUT_MS);
         int limit = left < 200 ? 200 : left < most ? (int)left : most;
         bool elsewhere;
-        outcome = try_once(c, server, path, body, again, limit, revision, protobuf, answer, &elsewhere, &why);
+        outcome = try_once(c, server, path, body, again, limit, c->servers[server].interrupt_fd, revision,
+                           protobuf, answer, &elsewhere, &why);
+        if (outcome == ETCD_DONE || !elsewhere)
+            c->waiting_since_ms = 0;
         if (outcome == ETCD_DONE)
             break;
         if (elsewhere)
@@ -175,6 +199,8 @@ static enum etcd_outcome call_with_failover(struct etcd_client *c, const char *p
         bool more =
             elsewhere && (outcome == ETCD_FAILED || again) && time_monotonic_ms() < deadline;
         if (!more) {
+            if (elsewhere && report_no_majority(c, err))
+                break;
             error_move(err, why);
             why = NULL;
             break;
@@ -203,33 +229,23 @@ enum etcd_outcome etcd_txn(struct etcd_client *c, const char *body, int timeout_
     return call_with_failover(c, "/v3/kv/txn", body, false, timeout_ms, revision, NULL, answer, err);
 }
 
-/* Who the server is and whom it follows; false when it does not say. */
-static bool ask_status(struct etcd_client *c, unsigned server, uint64_t *member, uint64_t *leader)
+bool etcd_ask_status(struct etcd_client *c, unsigned server, int stop_fd, struct etcd_status *status)
 {
     cleanup_json cJSON *answer = NULL;
     bool elsewhere;
     int limit = adaptive_timeout_ms(&c->servers[server].timeout, STATUS_TIMEOUT_MS);
-    bool ok = try_once(c, server, "/v3/maintenance/status", "{}", true, MIN(limit, STATUS_MAX_MS), NULL,
-                       NULL, &answer, &elsewhere, NULL) == ETCD_DONE;
-    *member = ok ? etcd_uint(json_get(answer, "header"), "member_id") : 0;
-    *leader = ok ? etcd_uint(answer, "leader") : 0;
-    return ok && *member && *leader;
+    if (try_once(c, server, "/v3/maintenance/status", "{}", true, MIN(limit, STATUS_MAX_MS), stop_fd, NULL,
+                 NULL, &answer, &elsewhere, NULL) != ETCD_DONE)
+        return false;
+    *status = (struct etcd_status){.member = etcd_uint(json_get(answer, "header"), "member_id"),
+                                   .leader = etcd_uint(answer, "leader"),
+                                   .term = etcd_uint(answer, "raftTerm")};
+    return status->member != 0;
 }
 
-bool etcd_prefer_leader(struct etcd_client *c)
+bool etcd_error_no_majority(const struct error *e)
 {
-    if (c->server_count < 2)
-        return false;
-    unsigned here = atomic_load(&c->current) % c->server_count;
-    uint64_t member, leader;
-    if (ask_status(c, here, &member, &leader) && member == leader)
-        return false;
-    for (unsigned i = 1; i < c->server_count; i++) {
-        unsigned server = (here + i) % c->server_count;
-        if (ask_status(c, server, &member, &leader) && member == leader)
-            return atomic_compare_exchange_strong(&c->current, &here, server);
-    }
-    return false;
+    return error_is(e, NO_MAJORITY);
 }
 
 bool etcd_error_compacted(const struct error *e)
@@ -349,6 +365,7 @@ bool etcd_watch_run(struct etcd_watch *w, uint64_t start_revision,
         return false;
     }
     unsigned server = atomic_load(&c->current) % c->server_count;
+    atomic_store(&c->watched, server);
     /* Key "\0" to "\0": every key there is. */
     cleanup_free char *body = mem_printf("{\"create_request\":{\"key\":\"AA==\",\"range_end\":\"AA="
                                          "=\",\"start_revision\":\"%llu\"}}",

@@ -33,9 +33,8 @@ enum etcd_outcome etcd_call_range(struct etcd_client *c, const char *body, int t
  * to be parsed for that. */
 enum etcd_outcome etcd_txn(struct etcd_client *c, const char *body, int timeout_ms,
                            uint64_t *revision, cJSON **answer, struct error **err);
-/* Asks which server leads the others and goes on with that one: a follower passes writes on and
- * learns of them later. Waits at most two seconds for each. True when the server was changed. */
-bool etcd_prefer_leader(struct etcd_client *c);
+/* Such an error's message is meant for the API's clients. */
+bool etcd_error_no_majority(const struct error *e);
 bool etcd_error_compacted(const struct error *e);
 bool etcd_error_no_lease(const struct error *e);
 bool etcd_error_too_large(const struct error *e);

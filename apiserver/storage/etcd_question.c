@@ -62,7 +62,7 @@ static bool call_up(struct etcd_question *q)
     q->server = atomic_load(&q->client->current) % q->client->server_count;
     const struct etcd_server *s = &q->client->servers[q->server];
     q->to = s->socket ? connection_open_unix(s->socket, CONNECT_MS, -1, NULL)
-                      : connection_open(s->url, q->client->tls, timeout_ms(q, CONNECT_MS), -1, NULL);
+                      : connection_open(s->url, q->client->tls, timeout_ms(q, CONNECT_MS), s->interrupt_fd, NULL);
     if (!q->to)
         return false;
     q->request =
@@ -76,8 +76,8 @@ static bool call_up(struct etcd_question *q)
 
 static bool wait_for(const struct etcd_question *q, bool to_write, int64_t deadline_ms)
 {
-    return connection_wait(q->to, to_write ? CONNECTION_WRITE : CONNECTION_READ, deadline_ms, -1) ==
-           CONNECTION_READY;
+    return connection_wait(q->to, to_write ? CONNECTION_WRITE : CONNECTION_READ, deadline_ms,
+                           q->client->servers[q->server].interrupt_fd) == CONNECTION_READY;
 }
 
 /* Where the body begins and how long it is; false when this is no answer that we can use. */
@@ -138,6 +138,7 @@ static bool exchange(struct etcd_question *q, uint64_t *revision)
             return false;
         if (have == len) {
             adaptive_timeout_record(&q->client->servers[q->server].timeout, time_monotonic_ms() - began);
+            q->client->waiting_since_ms = 0;
             return read_revision(body, revision);
         }
     }
@@ -146,6 +147,9 @@ static bool exchange(struct etcd_question *q, uint64_t *revision)
 
 bool etcd_question_ask(struct etcd_question *q, uint64_t *revision)
 {
+    if (q->client->has_no_majority)
+        return false;
+    etcd_note_waiting(q->client);
     if (q->to && q->server != atomic_load(&q->client->current) % q->client->server_count)
         hang_up(q);
     bool kept = q->to != NULL;

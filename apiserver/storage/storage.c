@@ -13,6 +13,7 @@
 #include "apiserver/schema/schema.h"
 #include "apiserver/storage/cacher_internal.h"
 #include "apiserver/storage/deferred.h"
+#include "apiserver/storage/etcd_monitor.h"
 #include "apiserver/storage/observer.h"
 #include "apiserver/storage/packed.h"
 #include "apiserver/storage/scope.h"
@@ -94,7 +95,8 @@ struct storage *storage_start(const struct storage_options *o, struct error **er
     pthread_cond_init(&s->changed, NULL);
     pthread_cond_init(&s->asked, NULL);
     add_caches(s);
-    if (!sync_start(s, err) || !upkeep_start(s, err))
+    s->monitor = etcd_monitor_start(etcd, s->watch, err);
+    if (!s->monitor || !sync_start(s, err) || !upkeep_start(s, err))
         return NULL; /* no threads to be had: the process ends; what was started still uses s */
     return s;
 }
@@ -105,6 +107,7 @@ void storage_stop(struct storage *s)
         return;
     sync_stop(s);
     upkeep_stop(s);
+    etcd_monitor_stop(s->monitor);
     storage_free(s);
 }
 
@@ -275,6 +278,12 @@ static void read_current(struct current *c, const cJSON *range)
 
 void storage_unavailable(struct error **err, const struct error *why)
 {
+    if (etcd_error_no_majority(why)) {
+        error_set(err, 503, "ServiceUnavailable", "%s", why->message);
+        if (err) /* with details it gets no Retry-After, after which kubectl would try ten more times */
+            (*err)->details = mem_strdup("{}");
+        return;
+    }
     log_warn("The store does not answer", "err", error_message(why));
     error_set(err, 503, "ServiceUnavailable", "the store does not answer");
 }
@@ -283,6 +292,8 @@ static bool store_error(struct error **err, enum etcd_outcome outcome, struct er
 {
     if (etcd_error_too_large(why)) {
         error_set(err, 500, "", "etcdserver: request is too large"); /* as Kubernetes says it */
+    } else if (outcome == ETCD_UNKNOWN && etcd_error_no_majority(why)) {
+        error_set(err, 500, "InternalError", "%s; the change may still take effect", why->message);
     } else if (outcome == ETCD_UNKNOWN) {
         log_warn("The store did not answer in time", "err", error_message(why));
         error_set(err, 500, "InternalError", "the store did not answer in time");

@@ -1,7 +1,6 @@
 /* What etcd needs from its clients from time to time: compaction of old revisions, and leases for
- * keys that expire. One thread compacts; about once a second it also moves the client to etcd's
- * leader and retries objects that could not be decrypted. Leases are granted on the thread of the
- * write that needs one. */
+ * keys that expire. One thread compacts; about once a second it also retries objects that could not
+ * be decrypted. Leases are granted on the thread of the write that needs one. */
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -76,10 +75,6 @@ static void *run_upkeep(void *arg)
     while (!atomic_load(&s->stopping)) {
         bool ready = s->ready;
         pthread_mutex_unlock(&s->mutex);
-        if (ready && etcd_prefer_leader(s->etcd)) {
-            log_debug(1, "Went over to the store's leader");
-            etcd_watch_break(s->watch); /* the watch moves to the leader too */
-        }
         if (ready && s->compaction_interval_ms && time_monotonic_ms() >= next) {
             next = time_monotonic_ms() + s->compaction_interval_ms;
             uint64_t past = revision;

@@ -1,5 +1,6 @@
 /* When a request to the store goes to another server, and when it must not be sent twice. */
 #include "apiserver/storage/etcd_client_internal.h"
+#include "apiserver/storage/etcd_monitor.h"
 #include "tests/unit/suite.h"
 #include "tests/unit/tables.h"
 
@@ -106,21 +107,34 @@ START_TEST(a_transaction_whose_comparison_failed_has_no_revision)
 }
 END_TEST
 
-#define STATUS(member, leader) "{'header':{'member_id':'" #member "'},'leader':'" #leader "'}"
+#define STATUS(member, leader, term)                                                               \
+    "{'header':{'member_id':'" #member "'},'leader':'" #leader "','raftTerm':'" #term "'}"
 static const struct {
     const char *first, *second;
-    bool changes;
+    bool changes, is_leaderless;
 } leaders[] = {
-    {STATUS(1, 1), STATUS(2, 2), false}, {STATUS(1, 2), STATUS(2, 2), true},
-    {STATUS(1, 3), STATUS(2, 3), false}, {"{}", STATUS(2, 2), true},
-    {STATUS(1, 0), "{}", false},
+    {STATUS(1, 1, 5), STATUS(2, 2, 4), false, false},
+    {STATUS(1, 1, 4), STATUS(2, 2, 5), true, false},
+    {STATUS(1, 2, 5), STATUS(2, 2, 5), true, false},
+    {STATUS(1, 3, 5), STATUS(2, 3, 5), false, false},
+    {STATUS(1, 0, 5), STATUS(2, 3, 5), false, false},
+    {"{}", STATUS(2, 2, 5), true, false},
+    {STATUS(1, 0, 5), "{}", false, true},
+    {"{}", "{}", false, false},
 };
 
-START_TEST(the_leader_is_preferred)
+START_TEST(the_monitor_follows_the_leader)
 {
     start(200, leaders[_i].first, leaders[_i].second);
-    ck_assert_int_eq(etcd_prefer_leader(client), leaders[_i].changes);
+    client->waiting_since_ms = 1;
+    struct etcd_watch *watch = etcd_watch_new(client);
+    struct etcd_monitor *monitor = etcd_monitor_start(client, watch, NULL);
+    while (servers[0].requests < 3 || servers[1].requests < 3)
+        time_sleep_ms(10);
+    ck_assert_int_eq(client->leaderless_since_ms != 0, leaders[_i].is_leaderless);
+    etcd_monitor_stop(monitor);
     ck_assert_uint_eq(client->current, leaders[_i].changes);
+    etcd_watch_free(watch);
 }
 END_TEST
 
@@ -172,7 +186,7 @@ int main(void)
     tcase_add_loop_test(t, a_read_is_repeated_elsewhere_and_a_write_only_if_it_was_not_sent, 0,
                         2 * ARRAY_LEN(answers));
     tcase_add_test(t, a_transaction_whose_comparison_failed_has_no_revision);
-    tcase_add_loop_test(t, the_leader_is_preferred, 0, ARRAY_LEN(leaders));
+    tcase_add_loop_test(t, the_monitor_follows_the_leader, 0, ARRAY_LEN(leaders));
     tcase_add_loop_test(t, a_watch_that_breaks_goes_on_with_another_server, 0, ARRAY_LEN(watches));
     tcase_add_loop_test(t, only_a_watch_that_cannot_connect_counts_for_the_time_out, 0, 2);
     suite_add_tcase(s, t);
