@@ -15,7 +15,8 @@
 #include "common/base/timefmt.h"
 
 enum {
-    CHECK_PERIOD_MS = 4000,
+    CHECK_PERIOD_MS = 2000,
+    QUICK_CHECK_MS = 500,    /* the first try of each alternative */
     CHECK_TIMEOUT_MS = 3000, /* at least */
     CHECK_GAP_MS = 200,      /* between two checks, however many requests fail */
     SERVERS_MAX = 64,
@@ -99,6 +100,11 @@ static cJSON *list_alternatives(const struct kube_servers *s, const char *curren
     return urls;
 }
 
+bool kube_server_is_local(const char *url)
+{
+    return strstr(url, "://127.0.0.1:") || strstr(url, "://[::1]:");
+}
+
 cJSON *kube_servers_all(const struct kube_servers *s)
 {
     return list_alternatives(s, "");
@@ -137,6 +143,14 @@ static void check_servers(struct kube_servers *s)
     int64_t longest_ms = 0;
     if (!alternatives->child || check_server(s, s->current->url, &longest_ms))
         return;
+    /* One of them may be the same dead machine under another address. */
+    for (const cJSON *url = alternatives->child; url && alternatives->child->next;
+         url = url->next) {
+        if (s->is_ready(s->userdata, url->valuestring, QUICK_CHECK_MS, s->stop_fd)) {
+            move_to(s, url->valuestring);
+            return;
+        }
+    }
     for (const cJSON *url = alternatives->child; url; url = url->next) {
         if (check_server(s, url->valuestring, &longest_ms)) {
             move_to(s, url->valuestring);

@@ -36,5 +36,7 @@ void kube_server_release(struct kube_server **server);
  * the result until deadline_ms (monotonic; 0: not at all). Returns true if the client has moved. */
 bool kube_servers_fail_over(struct kube_servers *s, const struct kube_server *failed,
                             int64_t deadline_ms);
+/* Whether the URL has a loopback address. */
+bool kube_server_is_local(const char *url);
 /* The URLs of all servers, as a new array. */
 cJSON *kube_servers_all(const struct kube_servers *s);

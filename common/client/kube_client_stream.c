@@ -300,6 +300,8 @@ static bool request_and_read(struct kube_client *c, struct stream *s, const char
     /* The connection may be dead without knowing it, or have a certificate that is refused. */
     if (shared && (!ok || s->status == 401))
         http2_client_retire_connection(c->watches);
+    if (shared && !ok && s->status) /* the idle ones may lead to the same dead server */
+        http_client_drop_connections(c->http);
     return ok;
 }
 

@@ -10,9 +10,8 @@ enum { SHORTEST_MS = 10, THROTTLED_MAX_SECONDS = 30 };
 int retry_pause_when_unreachable(struct kube_client *client, int64_t since_ms, int usual_ms)
 {
     cleanup_kube_server struct kube_server *server = kube_servers_current(client->servers);
-    bool is_local = strstr(server->url, "://127.0.0.1:") || strstr(server->url, "://[::1]:");
     int64_t pause_ms = SHORTEST_MS + (time_monotonic_ms() - since_ms) / 10;
-    return is_local && pause_ms < usual_ms ? (int)pause_ms : usual_ms;
+    return kube_server_is_local(server->url) && pause_ms < usual_ms ? (int)pause_ms : usual_ms;
 }
 
 int retry_pause_when_throttled(const struct error *failure)

@@ -22,6 +22,8 @@ struct http2_client {
     int64_t opened_ms;
     bool dialling;
     char *failure; /* of the last attempt, or NULL */
+    bool uses_pings;
+    struct adaptive_timeout ping_timeout;
 };
 
 struct http2_client *http2_client_new(struct tls_client *tls)
@@ -30,6 +32,11 @@ struct http2_client *http2_client_new(struct tls_client *tls)
     *client = (struct http2_client){
         .tls = tls, .lock = PTHREAD_MUTEX_INITIALIZER, .dialled = PTHREAD_COND_INITIALIZER};
     return client;
+}
+
+void http2_client_use_pings(struct http2_client *client)
+{
+    client->uses_pings = true;
 }
 
 void http2_client_retire_connection(struct http2_client *client)
@@ -93,7 +100,8 @@ static bool replace_link(struct http2_client *client, const struct http2_get *ge
         get->server, client->tls, get->connect_timeout_ms, get->event_fd, &why);
     pthread_mutex_lock(&client->lock);
     if (connection && connection_is_http2(connection))
-        client->link = http2_link_start(connection, &why);
+        client->link =
+            http2_link_start(connection, client->uses_pings ? &client->ping_timeout : NULL, &why);
     else
         *fallback = connection;
     if (why && !is_canceled(get))

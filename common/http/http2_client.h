@@ -8,6 +8,9 @@ struct http2_client;
 
 /* `tls` is borrowed. Nothing is dialled before the first request. */
 struct http2_client *http2_client_new(struct tls_client *tls);
+/* Makes watches end within seconds when their server stops answering. Call it before any request.
+ */
+void http2_client_use_pings(struct http2_client *client);
 /* All streams must be closed. Accepts NULL. */
 void http2_client_free(struct http2_client *client);
 /* Makes later requests use a new connection. The current one ends with its last stream. */

@@ -16,6 +16,8 @@ enum {
     READ_BYTES = 16384,
     READS_MAX = 16, /* before the callers get the lock */
     HEADERS_MAX = 16,
+    QUIET_MS = 2000,        /* before a ping */
+    PING_TIMEOUT_MS = 3000, /* at least */
 };
 
 struct http2_stream {
@@ -38,6 +40,8 @@ struct http2_link {
     unsigned references; /* the client's, and one for each stream */
     bool broken;
     struct buf unsent;
+    struct adaptive_timeout *pings;
+    int64_t heard_ms, pinged_ms; /* pinged_ms is 0 unless an answer is awaited */
 };
 
 static void notify(struct http2_stream *stream)
@@ -164,12 +168,41 @@ static void send_and_unlock(struct http2_link *link)
     pthread_mutex_unlock(&link->lock);
 }
 
+static void note_heard(struct http2_link *link)
+{
+    link->heard_ms = time_monotonic_ms();
+    if (link->pinged_ms)
+        adaptive_timeout_record(link->pings, link->heard_ms - link->pinged_ms);
+    link->pinged_ms = 0;
+}
+
+/* Returns the milliseconds until it is to be called again. TCP's own probes would not do, because
+ * the kernel of a frozen machine answers them. */
+static int ping_if_quiet(struct http2_link *link)
+{
+    int64_t now = time_monotonic_ms();
+    if (!link->pinged_ms && now - link->heard_ms < QUIET_MS)
+        return (int)(link->heard_ms + QUIET_MS - now);
+    if (!link->pinged_ms) {
+        nghttp2_submit_ping(link->session, NGHTTP2_FLAG_NONE, NULL);
+        link->pinged_ms = now;
+    }
+    int64_t left_ms = link->pinged_ms + adaptive_timeout_ms(link->pings, PING_TIMEOUT_MS) - now;
+    if (left_ms <= 0) {
+        adaptive_timeout_record(link->pings, now - link->pinged_ms);
+        break_link(link);
+    }
+    return (int)MAX(left_ms, 0);
+}
+
 /* False if there may be more to read at once. */
 static bool receive_frames(struct http2_link *link)
 {
     uint8_t bytes[READ_BYTES];
     for (int reads = 0; reads < READS_MAX; reads++) {
         ssize_t n = connection_read(link->connection, bytes, sizeof bytes);
+        if (n > 0 && link->pings)
+            note_heard(link);
         if (n < 0 || (n > 0 && nghttp2_session_mem_recv(link->session, bytes, (size_t)n) != n) ||
             !nghttp2_session_want_read(link->session))
             break_link(link);
@@ -186,11 +219,12 @@ static void *run_reader(void *arg)
     pthread_mutex_lock(&link->lock);
     while (!link->broken) {
         bool drained = receive_frames(link);
+        int idle_ms = link->pings && !link->broken ? ping_if_quiet(link) : -1;
         send_frames(link);
         struct pollfd waits[] = {{.fd = connection_fd(link->connection),
                                   .events = link->unsent.len ? POLLIN | POLLOUT : POLLIN},
                                  {.fd = link->wake_fd, .events = POLLIN}};
-        int timeout = drained && !link->broken ? -1 : 0;
+        int timeout = drained && !link->broken ? idle_ms : 0;
         pthread_mutex_unlock(&link->lock);
         eventfd_t count;
         if (poll(waits, ARRAY_LEN(waits), timeout) > 0 && waits[1].revents)
@@ -212,13 +246,16 @@ static void free_link(struct http2_link *link)
     free(link);
 }
 
-struct http2_link *http2_link_start(struct connection *connection, struct error **err)
+struct http2_link *http2_link_start(struct connection *connection, struct adaptive_timeout *pings,
+                                    struct error **err)
 {
     struct http2_link *link = mem_alloc(sizeof *link);
     *link = (struct http2_link){.lock = PTHREAD_MUTEX_INITIALIZER,
                                 .connection = connection,
                                 .session = new_session(),
                                 .wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+                                .pings = pings,
+                                .heard_ms = time_monotonic_ms(),
                                 .references = 1};
     if (link->wake_fd >= 0 && thread_start(&link->reader, run_reader, link))
         return link;

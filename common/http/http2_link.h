@@ -1,5 +1,6 @@
 /* One HTTP/2 connection of common/http/http2_client.h, with the thread that reads it. */
 #pragma once
+#include "common/base/adaptive_timeout.h"
 #include "common/http/connection.h"
 
 struct http2_link;
@@ -15,8 +16,10 @@ struct http2_get {
     int event_fd;
 };
 
-/* Takes the connection. NULL if no thread can be started. */
-struct http2_link *http2_link_start(struct connection *connection, struct error **err);
+/* Takes the connection. NULL if no thread can be started. Unless `pings` (borrowed) is NULL, a
+ * quiet server is pinged, and the connection breaks if no answer comes within that time-out. */
+struct http2_link *http2_link_start(struct connection *connection, struct adaptive_timeout *pings,
+                                    struct error **err);
 /* NULL if the connection takes no more requests. */
 struct http2_stream *http2_link_request(struct http2_link *link, const struct http2_get *get);
 /* Gives up the caller's reference. The connection closes with its last stream. Accepts NULL. */
