@@ -17,8 +17,10 @@
 #include "apiserver/server/relays.h"
 #include "apiserver/server/shares.h"
 #include "apiserver/storage/deferred.h"
+#include "apiserver/storage/fence.h"
 #include "apiserver/tracing/writes.h"
 #include "apiserver/write/write.h"
+#include "common/client/lease_fence.h"
 #include "common/json/json_limits.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -181,7 +183,7 @@ static void run_handler(struct server_request *q)
     bool readable = api_is_opaque(&q->pub) ||
                     (api_convert_body(&q->pub, q->audit, &bad) && check_value_count(&q->pub, &bad));
     json_arena_leave();
-    if (!readable) {
+    if (!readable || !fence_set_from_header(httpd_header(q->pub.http, LEASE_FENCE_HEADER), &bad)) {
         reply_error_done(q, bad);
         return;
     }
@@ -193,6 +195,7 @@ static void run_handler(struct server_request *q)
     storage_scope_limit_writes(&q->pub.scope);
     write_handle(&q->pub);
     storage_scope_limit_writes(NULL);
+    fence_set_from_header(NULL, NULL);
     json_cleanup(&q->pub.decoded_body);
     json_arena_leave();
     write_spans_set_request(NULL);

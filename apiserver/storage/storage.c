@@ -14,6 +14,7 @@
 #include "apiserver/storage/cacher_internal.h"
 #include "apiserver/storage/deferred.h"
 #include "apiserver/storage/etcd_monitor.h"
+#include "apiserver/storage/fence.h"
 #include "apiserver/storage/observer.h"
 #include "apiserver/storage/packed.h"
 #include "apiserver/storage/scope.h"
@@ -329,6 +330,7 @@ struct change {
     const struct stored *witness; /* must be as it was seen; NULL: none */
     const struct storage_claim *claims;
     int claim_count;
+    const char *fence; /* the key of the object's fence, which is written or deleted with it; NULL: none */
 };
 
 static void add_key(struct buf *b, const char *key, bool claim)
@@ -381,6 +383,12 @@ static bool print_txn(struct storage *s, const struct change *c, uint64_t lease,
         buf_addc(b, ',');
         add_compare(b, c->claims[i].key, true, 0);
     }
+    const struct fence *fence = fence_of_thread();
+    if (fence->key) {
+        buf_adds(b, ",{\"target\":\"MOD\",\"result\":\"LESS\",");
+        add_key(b, fence->key, false);
+        buf_printf(b, ",\"mod_revision\":\"%" PRIu64 "\"}", fence->revision + 1);
+    }
     buf_adds(b, "],\"success\":[{");
     if (c->value) {
         buf_adds(b, "\"request_put\":{");
@@ -401,11 +409,20 @@ static bool print_txn(struct storage *s, const struct change *c, uint64_t lease,
             return false;
         buf_adds(b, "}}");
     }
+    if (c->fence) {
+        buf_adds(b, c->value ? ",{\"request_put\":{" : ",{\"request_delete_range\":{");
+        add_key(b, c->fence, false);
+        buf_adds(b, "}}");
+    }
     buf_adds(b, "],\"failure\":[{\"request_range\":{");
     add_key(b, c->key, false);
     if (c->witness) {
         buf_adds(b, "}},{\"request_range\":{\"keys_only\":true,");
         add_key(b, c->witness->key, false);
+    }
+    if (fence->key) {
+        buf_adds(b, "}},{\"request_range\":{");
+        add_key(b, fence->key, false);
     }
     buf_adds(b, "}}]}");
     return true;
@@ -422,6 +439,12 @@ static bool witness_changed(const struct change *c, const cJSON *answer)
 {
     return c->witness && etcd_uint(cJSON_GetArrayItem(json_get(read_back(answer, 1), "kvs"), 0),
                                    "mod_revision") != c->witness->revision;
+}
+
+static bool leader_was_replaced(const struct change *c, const cJSON *answer)
+{
+    const cJSON *kv = cJSON_GetArrayItem(json_get(read_back(answer, c->witness ? 2 : 1), "kvs"), 0);
+    return fence_of_thread()->key && etcd_uint(kv, "mod_revision") > fence_of_thread()->revision;
 }
 
 /* A lost answer leaves it open whether the change was made. As the transaction holds only if the
@@ -462,6 +485,10 @@ static enum commit commit(struct storage *s, struct change *c, uint64_t *revisio
             }
             if (!c->value && !now->exists && resent)
                 return COMMIT_DONE;
+            if (leader_was_replaced(c, answer)) {
+                error_set(err, 403, "Forbidden", "the Lease of the leader that sent this request has another holder");
+                return COMMIT_ERROR;
+            }
             return !now->exists && witness_changed(c, answer) ? COMMIT_WITNESS : COMMIT_MISMATCH;
         }
         if (lease && etcd_error_no_lease(why) && left > 0) {
@@ -554,8 +581,10 @@ struct stored *storage_create(struct storage *s, const struct resource *r, const
     cleanup_stored struct stored *draft = as_stored(r, key, 0, &value, object, err);
     if (!draft || !encryption_seal(c->name, key, &value, err))
         return NULL;
+    cleanup_free char *fence = fence_key(r, ns, name_of(object));
     struct change change = {.key = key,
                             .value = &value,
+                            .fence = fence,
                             .ttl = ttl_of(c),
                             .witness = witness,
                             .claims = claims,
@@ -631,6 +660,11 @@ static struct stored *after_mismatch(const struct cache *c, const struct resourc
     return open_current(c, r, key, now, err);
 }
 
+static const char *holder_of(const cJSON *lease)
+{
+    return json_str_or(lease, "spec.holderIdentity", "");
+}
+
 struct stored *storage_update(struct storage *s, const struct resource *r, const char *ns,
                               const char *name, struct storage_update *u, struct error **err)
 {
@@ -645,6 +679,8 @@ struct stored *storage_update(struct storage *s, const struct resource *r, const
         if (!current)
             return NULL;
         empty_fields_drop_nulls(resource_stored(r)->type, current);
+        cleanup_free char *fence = fence_key(r, ns, name);
+        cleanup_free char *holder = fence ? mem_strdup(holder_of(current)) : NULL;
         struct error *why = NULL;
         u->delete_instead = false;
         cleanup_json cJSON *object = u->change(u->userdata, current, old, &why);
@@ -685,12 +721,14 @@ struct stored *storage_update(struct storage *s, const struct resource *r, const
             if (!draft || !encryption_seal(c->name, key, &value, err))
                 return NULL;
         }
+        bool same_holder = fence && !u->delete_instead && same_text(holder, holder_of(object));
         /* Freed before the wait, so that the next write reuses memory that is in the CPU's cache. */
         json_cleanup(&object);
         json_cleanup(&current);
         struct change change = {.key = key,
                                 .expect = old->revision,
                                 .value = u->delete_instead ? NULL : &value,
+                                .fence = same_holder ? NULL : fence,
                                 .ttl = ttl_of(c),
                                 .claims = u->claims,
                                 .claim_count = unchanged ? 0 : u->claim_count};
@@ -760,8 +798,9 @@ struct stored *storage_delete(struct storage *s, const struct resource *r, const
             old = newest(s, c, r, key, ns, name, &fresh, err);
             continue;
         }
+        cleanup_free char *fence = fence_key(r, ns, name);
         struct change change = {
-            .key = key, .expect = old->revision, .claims = claims, .claim_count = claim_count};
+            .key = key, .expect = old->revision, .claims = claims, .claim_count = claim_count, .fence = fence};
         struct current now = {0};
         uint64_t at = 0;
         enum commit result = commit(s, &change, &at, &now, err);
