@@ -38,7 +38,7 @@ struct flags {
     char *load_balancer_ranges, *load_balancer_reserved_ports;
     bool load_balancer_node_addresses;
     int64_t node_monitor_period_ms, node_monitor_grace_period_ms, node_startup_grace_period_ms;
-    int64_t lease_duration_ms, renew_deadline_ms, retry_period_ms;
+    int64_t lease_duration_ms, min_lease_duration_ms, renew_deadline_ms, retry_period_ms;
     struct autoscaler_options autoscaler;
     char *autoscaler_tolerance;
     int64_t legacy_token_clean_up_ms;
@@ -161,6 +161,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
          "Win a leader election before running the controllers"},
         {"leader-elect-lease-duration", FLAG_DURATION_MS, &f->lease_duration_ms,
          "How long other candidates wait before they take over a Lease that is not renewed"},
+        FLAG_MIN_LEASE_DURATION(&f->min_lease_duration_ms),
         {"leader-elect-renew-deadline", FLAG_DURATION_MS, &f->renew_deadline_ms,
          "How long the leader tries to renew its Lease before it exits"},
         {"leader-elect-retry-period", FLAG_DURATION_MS, &f->retry_period_ms,
@@ -359,7 +360,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
     else if (f->secure_port < 0 || f->secure_port > 65535)
         error_setf(err, "--secure-port must be between 0 and 65535");
     else
-        return true;
+        return leader_election_check_min_lease(f->min_lease_duration_ms, f->lease_duration_ms, err);
     return false;
 }
 
@@ -491,7 +492,9 @@ int main(int argc, char **argv)
                                                       .component = "kube-controller-manager",
                                                       .lease_duration_ms = (int)f.lease_duration_ms,
                                                       .renew_deadline_ms = (int)f.renew_deadline_ms,
-                                                      .retry_period_ms = (int)f.retry_period_ms};
+                                                      .retry_period_ms = (int)f.retry_period_ms,
+                                                      .min_lease_duration_ms = (int)f.min_lease_duration_ms,
+                                                      .guards_writes = true};
         election = leader_election_start(&lease, on_leading, on_lost, &p);
     } else {
         on_leading(&p);

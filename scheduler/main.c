@@ -26,7 +26,7 @@ static struct {
         *authorization_kubeconfig;
     char *lease_name, *lease_ns, *lock;
     bool elect, only_check;
-    int64_t port, lease_ms, renew_ms, retry_ms, unschedulable_ms;
+    int64_t port, lease_ms, min_lease_ms, renew_ms, retry_ms, unschedulable_ms;
 } options = {.elect = true,
              .port = 10259,
              .lease_ms = 15000,
@@ -44,6 +44,7 @@ static const struct flag flags[] = {
      "Win a leader election before scheduling; required when several schedulers run"},
     {"leader-elect-lease-duration", FLAG_DURATION_MS, &options.lease_ms,
      "How long other candidates wait before they take over a Lease that is not renewed"},
+    FLAG_MIN_LEASE_DURATION(&options.min_lease_ms),
     {"leader-elect-renew-deadline", FLAG_DURATION_MS, &options.renew_ms,
      "How long the leader tries to renew its Lease before it exits"},
     {"leader-elect-retry-period", FLAG_DURATION_MS, &options.retry_ms,
@@ -132,7 +133,7 @@ static bool check_settings(const struct config *config, struct error **err)
     else if (options.unschedulable_ms <= 0)
         error_setf(err, "--pod-max-in-unschedulable-pods-duration must be positive");
     else
-        return true;
+        return leader_election_check_min_lease(options.min_lease_ms, e->lease_ms, err);
     return false;
 }
 
@@ -232,6 +233,8 @@ static struct leader_election *begin_election(const struct config *config,
         .lease_duration_ms = (int)e->lease_ms,
         .renew_deadline_ms = (int)e->renew_ms,
         .retry_period_ms = (int)e->retry_ms,
+        .min_lease_duration_ms = (int)options.min_lease_ms,
+        .guards_writes = true,
     };
     return leader_election_start(&o, on_leading, on_lost, NULL);
 }

@@ -101,8 +101,10 @@ void kube_client_free(struct kube_client *c)
     if (!c)
         return;
     kube_servers_free(c->servers);
-    if (!c->account)
+    if (!c->account) {
         http_client_free(c->http);
+        write_gate_free(c->gate);
+    }
     account_tokens_free(c->account);
     kube_client_free(c->anonymous);
     http2_client_free(c->watches);
@@ -274,6 +276,31 @@ static bool server_is_ready(void *client, const char *server, int timeout_ms, in
     return answered && answer.status < 500 && !is_refused(c, &answer);
 }
 
+/* A leader's write waits while its Lease is in doubt. The gate is asked once more after connecting,
+ * because the process may have been paused meanwhile. */
+static bool exchange_through_gate(struct kube_client *c, struct http_request q, struct http_response *answer,
+                                  struct error **err)
+{
+    int64_t deadline_ms = time_monotonic_ms() + (q.timeout_ms ? q.timeout_ms : REQUEST_TIMEOUT_MS);
+    q.may_send = write_gate_is_open;
+    q.userdata = c->gate;
+    http_response_clear(answer);
+    while (write_gate_wait(c->gate, deadline_ms, err)) {
+        int64_t left_ms = deadline_ms - time_monotonic_ms();
+        if (q.timeout_ms)
+            q.timeout_ms = left_ms > 1 ? (int)left_ms : 1;
+        struct error *why = NULL;
+        if (http_exchange(c->http, &q, answer, &why))
+            return true;
+        if (answer->sent || write_gate_is_open(c->gate)) {
+            error_move(err, why);
+            return false;
+        }
+        error_free(why);
+    }
+    return false;
+}
+
 /* Sends the request to the current server. If that fails and the client moves to another server,
  * it is sent there too, provided that it cannot take effect twice. */
 static bool send_with_failover(struct kube_client *c, struct http_request q, const char *path_and_query,
@@ -289,7 +316,9 @@ static bool send_with_failover(struct kube_client *c, struct http_request q, con
         q.url = url;
         q.wake_fd = server->abandoned_fd;
         int64_t started_us = time_monotonic_us();
-        bool answered = http_exchange(c->http, &q, answer, &why);
+        bool answered = write_gate_applies(c->gate, q.method, path_and_query)
+                            ? exchange_through_gate(c, q, answer, &why)
+                            : http_exchange(c->http, &q, answer, &why);
         if (answered && is_refused(c, answer))
             kube_servers_fail_over(c->servers, server, 0);
         kube_client_count_request(server->url, q.method, answer->status, started_us);
@@ -388,6 +417,8 @@ static cJSON *exchange(struct kube_client *c, const char *method, const char *pa
     bool in_step = step_traceparent(traceparent);
     if (in_step)
         http_add_header(&headers, "Traceparent", traceparent);
+    if (write_gate_applies(c->gate, method, path_and_query))
+        write_gate_add_header(c->gate, &headers);
     add_headers(c, accept, !body ? NULL : content_type ? content_type : "application/json", &headers);
     q.headers = buf_str(&headers);
     q.timeout_ms = timeout_ms;
@@ -424,6 +455,8 @@ bool kube_client_send(struct kube_client *c, struct http_request q, const char *
 {
     cleanup_buf struct buf headers = {0};
     buf_reserve(&headers, 4096); /* no realloc, which would leave a copy of the token */
+    if (write_gate_applies(c->gate, q.method, path_and_query))
+        write_gate_add_header(c->gate, &headers);
     add_headers(c, "application/json", q.body ? "application/json" : NULL, &headers);
     q.headers = buf_str(&headers);
     q.connect_timeout_ms = CONNECT_TIMEOUT_MS;

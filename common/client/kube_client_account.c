@@ -116,6 +116,8 @@ struct kube_client *kube_client_for_account(struct kube_client *issuer, const ch
         return NULL;
     http_client_free(client->http);
     client->http = issuer->anonymous->http;
+    write_gate_free(client->gate);
+    client->gate = issuer->gate;
     client->account = mem_alloc(sizeof *client->account);
     *client->account = (struct account_tokens){.issuer = issuer,
                                                .namespace = mem_strdup(namespace),

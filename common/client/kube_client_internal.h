@@ -5,6 +5,7 @@
 #include "common/http/http_client.h"
 #include "common/client/kube_client.h"
 #include "common/client/kube_client_servers.h"
+#include "common/client/write_gate.h"
 
 #define CONNECT_TIMEOUT_MS 5000 /* two round trips, of up to two seconds each; callers retry */
 
@@ -21,6 +22,7 @@ struct kube_client {
     struct http_client *http;
     struct http2_client *watches;
     struct kube_servers *servers;
+    struct write_gate *gate;        /* an account's client shares its issuer's */
     struct account_tokens *account; /* of a client that acts as a ServiceAccount, or NULL */
     struct kube_client *anonymous;  /* owns the `http` of the accounts that this one issues for */
     pthread_mutex_t lock;           /* of what follows */

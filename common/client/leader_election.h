@@ -18,7 +18,23 @@ struct leader_election_options {
     /* Added to all three while there is no other candidate, to spare the store's disk. If it is 0,
      * components that skiff runs get LEADER_ALONE_EXTRA_MS. */
     int alone_extra_ms;
+    /* If not 0, a leader with rivals publishes a lease of this length, which grows up to
+     * lease_duration_ms while its renewals are slow. */
+    int min_lease_duration_ms;
+    /* While this candidate leads, the writes of `client` and of its accounts' clients are sent only
+     * as long as no other candidate can have taken over, and otherwise wait for a renewal. At most
+     * one election of a client may set this. */
+    bool guards_writes;
 };
+/* Checks the flag --leader-elect-min-lease-duration. */
+bool leader_election_check_min_lease(int64_t min_ms, int64_t lease_duration_ms, struct error **err);
+#define FLAG_MIN_LEASE_DURATION(target)                                                            \
+    {                                                                                              \
+        "leader-elect-min-lease-duration", FLAG_DURATION_MS, target,                               \
+            "Shorten the Lease to this while there are other candidates and renewals are quick; "  \
+            "0 keeps it at --leader-elect-lease-duration"                                          \
+    }
+
 struct leader_election;
 /* Starts a thread that tries to become leader. started() is called once on that thread when leading
  * and must return soon (start threads). lost() is called when leadership was lost: the process must

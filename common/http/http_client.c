@@ -444,6 +444,8 @@ static bool converse(struct exchange *x, struct buf *head, struct error **err)
     if (together)
         buf_add(head, q->body, q->body_len);
     http_reader_start(&x->parser, HTTP_RESPONSE, x);
+    if (q->may_send && !q->may_send(q->userdata))
+        return failed(x, HTTP_STOPPED, err, "request canceled");
     bool ok = send_bytes(x, head->data, head->len, &broken, err) &&
               (together || !q->body || send_bytes(x, q->body, q->body_len, &broken, err));
     bool early = x->complete || broken;

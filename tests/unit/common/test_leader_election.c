@@ -8,6 +8,8 @@
 /* Far enough apart for a busy machine. */
 enum { LEASE_MS = 5000, RENEW_DEADLINE_MS = 2500 };
 static int renew_deadline_ms = RENEW_DEADLINE_MS, alone_extra_ms;
+static int lease_ms = LEASE_MS, min_lease_ms;
+static bool guards_writes;
 
 struct candidate {
     struct leader_election *election;
@@ -31,10 +33,12 @@ static void stand(struct candidate *k, struct kube_client *c, const char *identi
                                         .name = "kube-test",
                                         .identity = identity,
                                         .component = "kube-test",
-                                        .lease_duration_ms = LEASE_MS,
+                                        .lease_duration_ms = lease_ms,
                                         .renew_deadline_ms = renew_deadline_ms,
                                         .retry_period_ms = 50,
-                                        .alone_extra_ms = alone_extra_ms};
+                                        .alone_extra_ms = alone_extra_ms,
+                                        .min_lease_duration_ms = min_lease_ms,
+                                        .guards_writes = guards_writes};
     *k = (struct candidate){0};
     k->election = leader_election_start(&o, on_started, on_lost, k);
 }
@@ -231,6 +235,70 @@ START_TEST(a_leader_slows_down_until_it_has_a_rival)
 }
 END_TEST
 
+static void refuse_writes(struct fake_api *a, bool refuses)
+{
+    pthread_mutex_lock(&a->lock);
+    a->refuse_writes = refuses;
+    pthread_mutex_unlock(&a->lock);
+}
+
+/* The HTTP status of a write, or 0 if it was held back. */
+static int status_of_write(struct kube_client *c, int timeout_ms)
+{
+    cleanup_error struct error *err = NULL;
+    cleanup_json cJSON *answer =
+        kube_request_timeout(c, "DELETE", "/api/v1/namespaces/a/pods/b", NULL, NULL, timeout_ms, &err);
+    return err && (err->code || strstr(err->message, "was not sent")) ? err->code : -1;
+}
+
+START_TEST(a_short_lease_holds_writes_back_until_it_is_renewed)
+{
+    struct fake_api *a = fake_api_new();
+    struct kube_client *c = fake_client(a);
+    struct candidate one;
+    lease_ms = 100000, renew_deadline_ms = 90000, min_lease_ms = 3000, guards_writes = true;
+    stand(&one, c, "one");
+    fake_eventually(field_is(a, "spec.leaseDurationSeconds", "100"));
+    fake_change(a, LEASES, "kube-system", "kube-test",
+                "{\"metadata\":{\"annotations\":{\"skiff.io/has-rival\":\"true\"}}}");
+    fake_eventually(field_is(a, "spec.leaseDurationSeconds", "3"));
+    refuse_writes(a, true);
+    fake_eventually(status_of_write(c, 200) == 0);
+    refuse_writes(a, false);
+    ck_assert_int_eq(status_of_write(c, 30000), 404);
+    ck_assert_int_eq(atomic_load(&one.lost), 0);
+    /* Another has led and has given the lease up. */
+    fake_change(a, LEASES, "kube-system", "kube-test", "{\"spec\":{\"holderIdentity\":\"\"}}");
+    fake_eventually(atomic_load(&one.lost) == 1);
+    ck_assert_int_eq(status_of_write(c, 200), 0);
+    leader_election_release(one.election);
+    kube_client_free(c);
+    fake_api_free(a);
+}
+END_TEST
+
+START_TEST(the_holder_gets_a_last_chance_when_writes_work_again)
+{
+    struct fake_api *a = fake_api_new();
+    struct kube_client *c = fake_client(a);
+    fake_add(a, LEASES,
+             "{\"metadata\":{\"name\":\"kube-test\",\"namespace\":\"kube-system\"},"
+             "\"spec\":{\"holderIdentity\":\"dead\",\"leaseDurationSeconds\":1}}");
+    refuse_writes(a, true);
+    struct candidate one;
+    min_lease_ms = 3000;
+    stand(&one, c, "one");
+    time_sleep_ms(1500);
+    int64_t start = time_monotonic_ms();
+    refuse_writes(a, false);
+    fake_eventually(atomic_load(&one.started) == 1);
+    ck_assert_int_ge(time_monotonic_ms() - start, 1000);
+    leader_election_release(one.election);
+    kube_client_free(c);
+    fake_api_free(a);
+}
+END_TEST
+
 START_TEST(identity)
 {
     cleanup_free char *a = leader_election_identity(), *b = leader_election_identity();
@@ -252,6 +320,8 @@ int main(void)
     tcase_add_test(t, a_hanging_server_does_not_prolong_it);
     tcase_add_test(t, short_trouble_is_survived);
     tcase_add_test(t, a_leader_slows_down_until_it_has_a_rival);
+    tcase_add_test(t, a_short_lease_holds_writes_back_until_it_is_renewed);
+    tcase_add_test(t, the_holder_gets_a_last_chance_when_writes_work_again);
     tcase_add_test(t, identity);
     suite_add_tcase(s, t);
     return suite_run(s);

@@ -182,11 +182,14 @@ static void set_health_server(cJSON *flags)
 static void set_leader_election(cJSON *flags, const struct machine *machine, const char *extra_args)
 {
     /* The two must fit together, so a user who sets one gets Kubernetes' default for the other. */
-    if (settings_find_arg(machine->settings, extra_args,
+    if (!machine_fails_over_fast(machine) ||
+        settings_find_arg(machine->settings, extra_args,
                           "leader-elect-lease-duration,leader-elect-renew-deadline,config"))
         return;
     set(flags, "leader-elect-lease-duration", "25s");
     set(flags, "leader-elect-renew-deadline", "20s");
+    if (!settings_find_arg(machine->settings, extra_args, "leader-elect-retry-period"))
+        set(flags, "leader-elect-min-lease-duration", "3s");
 }
 
 void flags_of_controller_manager(const struct machine *machine, cJSON *flags)
