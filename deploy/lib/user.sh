@@ -19,7 +19,7 @@ inherit_settings_from_sudo() {
     done
     ((pid > 1)) || return 0
     while IFS= read -r -d '' entry; do
-        for name in "${PROXY_VARIABLES[@]}" OFFLINE PROXY_FOR_PODS NO_DEMO INGRESS_PORT SKIFF_KUBERNETES_VERSION; do
+        for name in "${PROXY_VARIABLES[@]}" OFFLINE PROXY_FOR_PODS NO_DEMO INGRESS_PORT SKIFF_KUBERNETES_VERSION FAILOVER; do
             [[ $entry != "$name="* || -v $name ]] || export "${entry?}"
         done
     done <"/proc/$pid/environ"

@@ -8,6 +8,7 @@ x-node: &node
   image: skiff.invalid/node
   privileged: true
   restart: unless-stopped
+  environment: [FAILOVER] # fast, or kubernetes for Kubernetes' timing
   healthcheck:
     test: [CMD, /usr/local/lib/skiff-node/is-ready]
     interval: 5s

@@ -46,6 +46,8 @@ struct command {
      "localAPIEndpoint.advertiseAddress"},                                                         \
     {"public-address", "IP", "An address that a cloud or a router forwards to this machine",       \
      "localAPIEndpoint.publicAddress"},                                                            \
+    {"failover", "TIMING", "fast, or kubernetes to react to a dead machine as late as that",       \
+     "failover"},                                                                                  \
     {"ignore-preflight-errors", "NAMES", "Checks that only warn, or all",                          \
      "nodeRegistration.ignorePreflightErrors"},                                                    \
     OPTION_TIMEOUT, OPTION_DRY_RUN

@@ -19,6 +19,7 @@ const struct command command_up = {
         "  IPV6=                          IPv4 only\n"
         "  IPV6=only                      IPv6 only, for a new sandbox with OFFLINE=1\n"
         "  SKIFF_KUBERNETES_VERSION=1.35  Behave as this version from now on; empty for the newest\n"
+        "  FAILOVER=kubernetes            React to a dead host as late as Kubernetes; fast undoes it\n"
         "  HOSTS=docker, HOSTS=vm         In a checkout: use containers or virtual machines as hosts\n"
         "  NO_BUILD=1                     In a checkout: use the programs that are already built",
     .examples = "sudo skiff up\nsudo NO_DEMO=1 INGRESS_PORT=8081 skiff up",
