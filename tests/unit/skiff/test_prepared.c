@@ -49,12 +49,25 @@ START_TEST(a_plan_inherits_what_it_does_not_set)
 }
 END_TEST
 
+START_TEST(a_copy_keeps_its_failover_timing)
+{
+    cleanup_json cJSON *saved = parse_yaml("{settings: {failover: fast}}");
+    cleanup_json cJSON *plan = parse_yaml("{settings: {failover: kubernetes}}");
+    if (_i)
+        json_set_str(plan, "cluster.failover", "kubernetes");
+    kubeadm_inherit_plan(plan, saved);
+    ck_assert_str_eq(json_str(plan, "settings.failover"), "fast");
+    ck_assert_int_eq(cJSON_GetArraySize(json_get(plan, "ignored")), _i);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("prepared clusters");
     TCase *all = tcase_create("all");
     tcase_add_loop_test(all, objects_follow_the_node, 0, ARRAY_LEN(cases));
     tcase_add_test(all, a_plan_inherits_what_it_does_not_set);
+    tcase_add_loop_test(all, a_copy_keeps_its_failover_timing, 0, 2);
     suite_add_tcase(suite, all);
     return suite_run(suite);
 }

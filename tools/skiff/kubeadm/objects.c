@@ -57,6 +57,9 @@ static cJSON *template_values(const struct machine *machine, const cJSON *plan)
     cleanup_free char *version_flag =
         mem_printf("--emulated-version=%s", json_str(cluster, "kubernetesVersion"));
     json_set_str(values, "VERSION_FLAG", version_flag);
+    cJSON *arguments = json_ensure_array(values, "PROXY_ARGUMENTS");
+    if (machine_fails_over_fast(machine))
+        json_append_str(arguments, "--avoid-silent-nodes");
     json_set_str(values, "PROXY_KUBECONFIG", kubeconfig);
     json_set_str(values, "API_HOST", host);
     json_set_str(values, "API_PORT", port_text);
@@ -78,9 +81,10 @@ static char *fill_template(const char *name, const cJSON *values, struct error *
     const char *rest = buf_str(&template);
     for (const char *start, *end; (start = strstr(rest, "\"${")) && (end = strstr(start, "}\""));) {
         cleanup_free char *key = mem_strndup(start + 3, (size_t)(end - start - 3));
-        const char *value = json_str_or(values, key, "");
+        cleanup_free char *value =
+            json_get(values, key) ? json_text(json_get(values, key)) : mem_strdup("\"\"");
         buf_add(&text, rest, (size_t)(start - rest));
-        json_print_string(value, strlen(value), &text);
+        buf_adds(&text, value);
         rest = end + 2;
     }
     buf_adds(&text, rest);

@@ -28,6 +28,17 @@ static void inherit(cJSON *own, const cJSON *saved)
     }
 }
 
+/* A copy keeps kube-proxy's DaemonSet, whose flags follow this setting. */
+static void keep_failover(cJSON *plan, const cJSON *saved)
+{
+    const char *given = json_str(plan, "cluster.failover");
+    if (given && !same_text(given, json_str_or(saved, "settings.failover", "")))
+        json_append_str(json_ensure_array(plan, "ignored"),
+                        "ClusterConfiguration.failover has no effect on a prepared cluster");
+    json_remove(plan, "cluster.failover");
+    json_remove(plan, "settings.failover");
+}
+
 void kubeadm_inherit_plan(cJSON *plan, const cJSON *saved)
 {
     /* kind always writes these. With IPv6, it must be told, because it gives the node its
@@ -39,6 +50,7 @@ void kubeadm_inherit_plan(cJSON *plan, const cJSON *saved)
         if (same_text(json_str_or(plan, defaults[i][0], ""), defaults[i][1]) &&
             !strchr(json_str_or(saved, defaults[i][0], ""), ':'))
             json_remove(plan, defaults[i][0]);
+    keep_failover(plan, saved);
     inherit(plan, saved);
 }
 

@@ -154,7 +154,7 @@ static void take_cluster(cJSON *cluster, cJSON *plan)
     static const char *const same[] = {
         "clusterName",          "controlPlaneEndpoint", "certificateValidityPeriod",
         "apiServer.certSANs",   "networking.podSubnet", "networking.serviceSubnet",
-        "networking.dnsDomain", "etcd.external"};
+        "networking.dnsDomain", "etcd.external",        "failover"};
     cJSON *settings = json_get(plan, "settings");
     cleanup_json cJSON *defaults =
         literal("addons: {ingress: false, storage: false, loadBalancer: false, flow: true}\n"
@@ -169,6 +169,9 @@ static void take_cluster(cJSON *cluster, cJSON *plan)
         take_arguments(cluster, field, json_ensure_array(settings, field));
         describe_setting(plan, field);
     }
+    /* People test under kind what will run on Kubernetes. Nodes that join copy the setting. */
+    if (!json_get(settings, "failover"))
+        json_set_str(settings, "failover", "kubernetes");
     take_store(cluster, plan);
     drop_if(cluster, "certificatesDir", PKI_DIR);
     if (json_bool(cluster, "proxy.disabled", false))

@@ -51,6 +51,7 @@ spec:
           image: skiff.local/node-programs:1
           imagePullPolicy: IfNotPresent
           command: [/usr/local/bin/kube-proxy, --config=/var/lib/kube-proxy/config.conf, --hostname-override=$(NODE_NAME), "${VERSION_FLAG}"]
+          args: "${PROXY_ARGUMENTS}"
           securityContext: {privileged: true}
           resources: {requests: {cpu: 20m}}
           env:
