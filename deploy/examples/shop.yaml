@@ -8,12 +8,13 @@ spec:
   template:
     metadata: {labels: {app: shop}}
     spec:
-      terminationGracePeriodSeconds: 2
+      terminationGracePeriodSeconds: 10
       containers:
       - name: web
         image: skiff.local/busybox:1
-        command: [sh, -c, 'echo open >/tmp/index.html && exec httpd -f -p 8080 -h /tmp']
-        readinessProbe: {httpGet: {port: 8080}, periodSeconds: 1, timeoutSeconds: 3}
+        # After SIGTERM it answers for another second, until no node sends it requests.
+        command: [sh, -c, 'echo open >/tmp/index.html; trap "sleep 1; exit 0" TERM; httpd -f -p 8080 -h /tmp & wait $!']
+        readinessProbe: {httpGet: {port: 8080}, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 1}
         resources: {requests: {cpu: 50m}}
 ---
 apiVersion: v1

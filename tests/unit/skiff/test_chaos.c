@@ -25,6 +25,8 @@ static const char *const mistakes[][2] = {
     {"- {fault: kill, target: cp-1}", "the target must be"},
     {"- {fault: kill, target: kubelet-leader}", "the target must be"},
     {"- {fault: kill, target: kubelet, for: 1s}", "no effect"},
+    {"- {fault: restart, target: worker-1}", "NAMESPACE/NAME of a workload"},
+    {"- {fault: restart, target: a/b, for: 1s}", "no effect"},
     {"- {fault: drain, target: a/b, container: c}", "no effect"},
     {"- {fault: pause, target: a/b, for: 5}", "duration"},
     {"- {fault: pause, target: a/b, replica: -1}", "whole number"},
@@ -72,7 +74,7 @@ START_TEST(named_faults_may_list_hosts)
 }
 END_TEST
 
-/* With three workloads, a deck has nine cards. */
+/* With three workloads, a deck has nine cards, and a restart follows it. */
 START_TEST(a_deck_has_every_kind_and_kills_every_workload)
 {
     struct test_cluster cluster = make_cluster();
@@ -80,7 +82,7 @@ START_TEST(a_deck_has_every_kind_and_kills_every_workload)
                        *workloads = parse_yaml("{a/x: 1, a/y: 2, b/z: 3}");
     const struct chaos_plan plan = {(uint64_t)_i, kinds, &cluster, workloads, true};
     cleanup_strmap struct strmap seen = {0};
-    for (uint64_t i = 9; i < 18; i++) {
+    for (uint64_t i = 10; i < 20; i++) {
         cleanup_json cJSON *rule = chaos_plan_rule(&plan, i), *again = chaos_plan_rule(&plan, i);
         ck_assert(json_equal(rule, again) && step_check_rule(&cluster, rule, NULL));
         strmap_count(&seen, json_str(rule, "fault"), 1);
@@ -89,9 +91,27 @@ START_TEST(a_deck_has_every_kind_and_kills_every_workload)
     }
     ck_assert_int_eq(strmap_number(&seen, "kill", 0), 4);
     ck_assert_int_eq(strmap_number(&seen, "pause", 0), 2);
-    static const char *const once[] = {"drain", "power-off", "partition", "a/x", "a/y", "b/z"};
+    static const char *const once[] = {"drain", "power-off", "partition", "restart",
+                                       "a/x",   "a/y",       "b/z"};
     for (size_t i = 0; i < ARRAY_LEN(once); i++)
         ck_assert_int_eq(strmap_number(&seen, once[i], 0), 1);
+    test_cluster_close(&cluster);
+}
+END_TEST
+
+START_TEST(restarts_leave_the_other_faults_of_a_seed_as_they_are)
+{
+    struct test_cluster cluster = make_cluster();
+    cleanup_json cJSON *all = chaos_kinds_parse("all"),
+                       *others = chaos_kinds_parse("kill,pause,drain,power-off,partition"),
+                       *workloads = parse_yaml("{a/x: 1, a/y: 2, b/z: 3}");
+    const struct chaos_plan with = {(uint64_t)_i, all, &cluster, workloads, true},
+                            without = {(uint64_t)_i, others, &cluster, workloads, true};
+    for (uint64_t i = 0; i < 30; i++) {
+        cleanup_json cJSON *rule = chaos_plan_rule(&with, i + i / 9),
+                           *wanted = chaos_plan_rule(&without, i);
+        ck_assert(json_equal(rule, wanted));
+    }
     test_cluster_close(&cluster);
 }
 END_TEST
@@ -138,6 +158,7 @@ int main(void)
     tcase_add_test(all, named_faults_may_list_hosts);
     tcase_add_loop_test(all, a_deck_has_every_kind_and_kills_every_workload, 0, 20);
     tcase_add_loop_test(all, a_killed_container_must_be_replaced, 0, ARRAY_LEN(recoveries));
+    tcase_add_loop_test(all, restarts_leave_the_other_faults_of_a_seed_as_they_are, 0, 5);
     tcase_set_timeout(all, 120);
     suite_add_tcase(suite, all);
     return suite_run(suite);

@@ -13,8 +13,8 @@
 
 /* $1 is the signal, or 0. Resuming is complete also if nothing is left. */
 #define SEND_SIGNAL                                                                                \
-    "[ -n \"$pids\" ] || [ $1 = CONT ] || { echo 'the process does not run' >&2; exit 3; };"       \
-    "for pid in $pids; do kill -$1 $pid 2>/dev/null; done; true"
+    "hit=; for pid in $pids; do kill -$1 $pid 2>/dev/null && hit=1; done;"                         \
+    "[ -n \"$hit\" ] || [ $1 = CONT ] || { echo 'the process does not run' >&2; exit 3; }"
 /* $2 is the name, and $3 chooses one of several. Programs in pods have another namespace. */
 #define SIGNAL_PROGRAM                                                                             \
     "pids=$(pgrep --ns 1 --nslist pid --exact \"$2\");"                                            \
@@ -24,6 +24,7 @@
 #define SIGNAL_CONTAINERS "pids=$(grep -lsE \"$2\" /proc/[0-9]*/cgroup | cut -d/ -f3);" SEND_SIGNAL
 #define PRINT_MAC         "ip -brief link show eth0 | grep -oE '([0-9a-f]{2}:){5}[0-9a-f]{2}'"
 #define LOAD_RULES        "echo \"$1\" | nft -f -"
+#define LIST_TABLE        "nft list table inet \"$1\""
 enum { NOT_RUNNING = 3, COMMAND_NAME_MAX = 15, CONTAINER_ID_LENGTH = 64 };
 
 static bool is_fault(const cJSON *action, const char *faults)
@@ -45,8 +46,13 @@ bool action_program_runs(const struct test_cluster *cluster, const char *host, c
     return signal_program(cluster, host, program, "0", "", NULL) == 0;
 }
 
-static bool send_signal(const struct test_cluster *cluster, const cJSON *action, const char *name,
-                        struct error **err)
+static enum action_result result_of(bool is_done)
+{
+    return is_done ? ACTION_DONE : ACTION_FAILED;
+}
+
+static enum action_result send_signal(const struct test_cluster *cluster, const cJSON *action,
+                                      const char *name, struct error **err)
 {
     const char *host = json_str_or(action, "host", ""), *program = json_str(action, "program");
     cleanup_buf struct buf word = {0};
@@ -56,7 +62,7 @@ static bool send_signal(const struct test_cluster *cluster, const cJSON *action,
         struct error *failure = NULL;
         int status = signal_program(cluster, host, program, name, buf_str(&word), &failure);
         error_move(status == NOT_RUNNING ? NULL : err, failure);
-        return !status || status == NOT_RUNNING;
+        return status == NOT_RUNNING ? ACTION_MISSED : result_of(!status);
     }
     const cJSON *id;
     cJSON_ArrayForEach (id, json_get(action, "containers"))
@@ -65,8 +71,8 @@ static bool send_signal(const struct test_cluster *cluster, const cJSON *action,
             buf_printf(&word, "%s%s", word.len ? "|" : "", id->valuestring);
     if (!word.len) /* which would match every process */
         error_setf(err, "the pod's status has no valid container ID");
-    return word.len &&
-           !test_cluster_run(cluster, host, SIGNAL_CONTAINERS, ARGV(name, word.data), NULL, err);
+    return result_of(word.len && !test_cluster_run(cluster, host, SIGNAL_CONTAINERS,
+                                                   ARGV(name, word.data), NULL, err));
 }
 
 static bool set_cordon(const struct test_cluster *cluster, const char *node, bool is_cordoned,
@@ -82,16 +88,29 @@ static bool set_cordon(const struct test_cluster *cluster, const char *node, boo
     return is_done;
 }
 
-bool action_do(const struct test_cluster *cluster, const cJSON *action, struct error **err)
+enum action_result action_do(const struct test_cluster *cluster, const cJSON *action,
+                             struct error **err)
 {
     const char *host = json_str(action, "host");
     if (is_fault(action, "kill,pause"))
         return send_signal(cluster, action, is_fault(action, "kill") ? "KILL" : "STOP", err);
     if (is_fault(action, "drain"))
-        return set_cordon(cluster, host, true, err);
+        return result_of(set_cordon(cluster, host, true, err));
     if (is_fault(action, "power-off"))
-        return test_cluster_switch(cluster, host, false, err);
-    return !test_cluster_run(cluster, host, LOAD_RULES, ARGV(json_str(action, "rules")), NULL, err);
+        return result_of(test_cluster_switch(cluster, host, false, err));
+    return result_of(
+        !test_cluster_run(cluster, host, LOAD_RULES, ARGV(json_str(action, "rules")), NULL, err));
+}
+
+bool action_has_dropped_packets(const struct test_cluster *cluster, const cJSON *action)
+{
+    cleanup_buf struct buf table = {0};
+    test_cluster_run(cluster, json_str(action, "host"), LIST_TABLE, ARGV(json_str(action, "table")),
+                     &table, NULL);
+    for (const char *rest = buf_str(&table); (rest = strstr(rest, "counter packets ")); rest++)
+        if (!text_after(rest, "counter packets 0 "))
+            return true;
+    return false;
 }
 
 bool action_needs_undo(const cJSON *action)
@@ -107,7 +126,8 @@ bool action_undo(const struct test_cluster *cluster, const cJSON *action, struct
     if (!json_has_str(cluster->hosts, host))
         return true;
     if (is_fault(action, "pause"))
-        return !test_cluster_is_on(cluster, host) || send_signal(cluster, action, "CONT", err);
+        return !test_cluster_is_on(cluster, host) ||
+               send_signal(cluster, action, "CONT", err) != ACTION_FAILED;
     if (is_fault(action, "drain"))
         return set_cordon(cluster, host, false, err);
     if (is_fault(action, "power-off"))
@@ -131,10 +151,10 @@ static void add_cut(cJSON *actions, const cJSON *step, const char *host, const c
 {
     cleanup_free char *table =
         mem_printf("skiff-chaos-%d-%" PRId64, (int)getpid(), time_now_micros());
-    cleanup_free char *drop =
-        json_int(step, "loss", 100) < 100
-            ? mem_printf("numgen random mod 100 < %" PRId64 " drop", json_int(step, "loss", 0))
-            : mem_strdup("drop");
+    cleanup_free char *drop = json_int(step, "loss", 100) < 100
+                                  ? mem_printf("numgen random mod 100 < %" PRId64 " counter drop",
+                                               json_int(step, "loss", 0))
+                                  : mem_strdup("counter drop");
     cleanup_buf struct buf rules = {0};
     buf_printf(&rules, "table inet %s {\nchain cut {\ntype filter hook prerouting priority -350\n",
                table);

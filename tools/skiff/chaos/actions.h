@@ -6,8 +6,12 @@
 /* Returns a step's actions. Hosts that are off or cordoned are left as they are, so the array may
  * be empty. */
 cJSON *actions_of_step(const struct test_cluster *cluster, const cJSON *step, struct error **err);
+enum action_result { ACTION_FAILED, ACTION_MISSED /* the program had exited */, ACTION_DONE };
 /* For a drain, this only cordons the node. */
-bool action_do(const struct test_cluster *cluster, const cJSON *action, struct error **err);
+enum action_result action_do(const struct test_cluster *cluster, const cJSON *action,
+                             struct error **err);
+/* For the action of a partition that is in place. */
+bool action_has_dropped_packets(const struct test_cluster *cluster, const cJSON *action);
 bool action_needs_undo(const cJSON *action);
 bool action_undo(const struct test_cluster *cluster, const cJSON *action, struct error **err);
 /* Whether a component's process exists on the host. */

@@ -4,6 +4,14 @@
 
 enum { POLL_MS = 200 };
 
+void injection_clear(struct injection *injection)
+{
+    forced_stops_free(injection->forced_stops);
+    buf_free(&injection->obstacle);
+    cJSON_Delete(injection->actions);
+    cJSON_Delete(injection->removed);
+}
+
 void chaos_start_command(struct chaos *chaos)
 {
     if (!*chaos->command.words || chaos->command_status || chaos->command.interrupted_by)

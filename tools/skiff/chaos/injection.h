@@ -2,8 +2,9 @@
 #pragma once
 #include "tools/skiff/chaos/chaos.h"
 
-#define CHAOS_INDENT "        "
-
-/* Returns the number of hosts that it has changed, or -1. A drain returns when the application's
- * pods have left, or says which has not. */
-int injection_start(struct chaos *chaos, const cJSON *step, struct error **err);
+/* `before` is from pods_read(). With NULL, a drain also cordons a node that has nothing to evict.
+ * A drain or restart returns when the pods have left, or cannot. */
+bool injection_start(struct chaos *chaos, const cJSON *step, const cJSON *before,
+                     struct injection *injection, struct error **err);
+/* Call this just before the undoing: a partition that has dropped nothing is missed. */
+void injection_confirm(const struct chaos *chaos, struct injection *injection);

@@ -1,13 +1,12 @@
-/* Each request has a thread of its own. An outage is the time between two successful answers, so
- * one dead replica of two shows as failed requests, and hardly as an outage. A request that
- * is answered late counts as successful, and its wait as an outage if no other is answered. */
+/* Each request has a thread of its own, so a request that hangs does not delay the next. outage.c
+ * does the counting. */
 #include "tools/skiff/chaos/monitor.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "common/http/libcurl.h"
 
-enum { INTERVAL_MS = 100, TIMEOUT_MS = 5000, QUIET_MS = 1500, PAUSE_MS = 500, SLOTS = 64 };
+enum { TIMEOUT_MS = 5000, QUIET_MS = 1500, SLOTS = 64 };
 
 struct request {
     struct monitor *monitor;
@@ -24,7 +23,7 @@ struct monitor {
     bool is_stopping;
     struct request requests[SLOTS];
     int64_t success_ms, failure_ms; /* the latest */
-    struct outage outage;
+    struct outage_log log;
 };
 
 static size_t discard_body(const char *bytes, size_t size, size_t count, void *userdata)
@@ -66,15 +65,6 @@ static bool ask_api(const struct monitor *monitor, struct error **err)
     return list != NULL;
 }
 
-static void note_gap(struct monitor *monitor, int64_t now_ms)
-{
-    int64_t gap_ms = now_ms - monitor->success_ms;
-    bool is_outage = monitor->failure_ms > monitor->success_ms ||
-                     gap_ms > (int64_t)PAUSE_MS * monitor->cluster->slowness;
-    if (is_outage && gap_ms > monitor->outage.longest_ms)
-        monitor->outage.longest_ms = gap_ms;
-}
-
 static void *send_request(void *argument)
 {
     struct request *request = argument;
@@ -83,16 +73,9 @@ static void *send_request(void *argument)
     bool has_succeeded = monitor->url ? ask_url(monitor, &err) : ask_api(monitor, &err);
     pthread_mutex_lock(&monitor->lock);
     int64_t now = time_monotonic_ms();
-    monitor->outage.total++;
-    if (has_succeeded) {
-        note_gap(monitor, now);
-        monitor->success_ms = now;
-    } else {
-        monitor->outage.failed++;
-        monitor->failure_ms = now;
-        snprintf(monitor->outage.last_error, sizeof monitor->outage.last_error, "%s",
-                 error_message(err));
-    }
+    outage_log_add(&monitor->log, request->began_ms, now,
+                   has_succeeded ? NULL : error_message(err));
+    *(has_succeeded ? &monitor->success_ms : &monitor->failure_ms) = now;
     request->began_ms = 0;
     pthread_mutex_unlock(&monitor->lock);
     return NULL;
@@ -111,7 +94,7 @@ static void *send_requests(void *argument)
 {
     struct monitor *monitor = argument;
     for (bool goes_on = true; goes_on;
-         time_sleep_ms((int64_t)INTERVAL_MS * monitor->cluster->slowness)) {
+         time_sleep_ms((int64_t)OUTAGE_INTERVAL_MS * monitor->cluster->slowness)) {
         pthread_mutex_lock(&monitor->lock);
         struct request *request = monitor->requests;
         while (request < monitor->requests + SLOTS && request->began_ms)
@@ -131,7 +114,8 @@ static struct monitor *start(struct monitor settings, struct error **err)
 {
     struct monitor *monitor = mem_dup(&settings, sizeof settings);
     pthread_mutex_init(&monitor->lock, NULL);
-    monitor->success_ms = time_monotonic_ms();
+    monitor->log = (struct outage_log){.slowness = monitor->cluster->slowness,
+                                       .since_ms = time_monotonic_ms()};
     if (thread_start(&monitor->thread, send_requests, monitor))
         return monitor;
     error_setf(err, "cannot start a thread");
@@ -156,8 +140,7 @@ void monitor_reset(struct monitor *monitor)
     if (!monitor)
         return;
     pthread_mutex_lock(&monitor->lock);
-    monitor->outage = (struct outage){0};
-    monitor->success_ms = time_monotonic_ms();
+    outage_log_restart(&monitor->log, time_monotonic_ms());
     pthread_mutex_unlock(&monitor->lock);
 }
 
@@ -166,8 +149,7 @@ struct outage monitor_read(struct monitor *monitor)
     if (!monitor)
         return (struct outage){0};
     pthread_mutex_lock(&monitor->lock);
-    note_gap(monitor, time_monotonic_ms());
-    struct outage outage = monitor->outage;
+    struct outage outage = outage_log_sum_up(&monitor->log, time_monotonic_ms());
     pthread_mutex_unlock(&monitor->lock);
     return outage;
 }
@@ -177,9 +159,8 @@ bool monitor_is_quiet(struct monitor *monitor, int64_t since_ms)
     if (!monitor)
         return true;
     pthread_mutex_lock(&monitor->lock);
-    bool is_quiet =
-        !has_request_from(monitor, since_ms) && monitor->outage.total > monitor->outage.failed &&
-        monitor->success_ms > since_ms && monitor->success_ms - monitor->failure_ms >= QUIET_MS;
+    bool is_quiet = !has_request_from(monitor, since_ms) && monitor->success_ms > since_ms &&
+                    monitor->success_ms - monitor->failure_ms >= QUIET_MS;
     pthread_mutex_unlock(&monitor->lock);
     return is_quiet;
 }
@@ -193,5 +174,6 @@ void monitor_stop(struct monitor *monitor)
     pthread_mutex_unlock(&monitor->lock);
     pthread_join(monitor->thread, NULL);
     pthread_mutex_destroy(&monitor->lock);
+    outage_log_clear(&monitor->log);
     free(monitor);
 }

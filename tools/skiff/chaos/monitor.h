@@ -1,14 +1,9 @@
 /* Sends a request at a steady rate, also while earlier ones hang, and measures the outages. */
 #pragma once
+#include "tools/skiff/chaos/outage.h"
 #include "tools/skiff/chaos/test_cluster.h"
 
 struct monitor;
-
-struct outage {
-    int64_t longest_ms; /* without a successful request; 0 if there was no failure or pause */
-    int failed, total;
-    char last_error[200];
-};
 
 struct monitor *monitor_start_api(const struct test_cluster *cluster, struct error **err);
 /* A request succeeds with a status below 400. Each has a new connection. */

@@ -1,5 +1,7 @@
 /* Faults are dealt like cards: each kind comes once before any comes again, and each workload has
- * its turn. Killing a pod is quick, so a deck has that card for several workloads. */
+ * its turn. Killing a pod is quick, so a deck has that card for several workloads.
+ * A rolling restart follows each deck, so that the other faults are those that the same seed gives
+ * in releases without that kind. */
 #include "tools/skiff/chaos/plan.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -10,7 +12,8 @@ enum { POD_KILLS_MAX = 4, DECK_MAX = 6 + POD_KILLS_MAX };
 
 struct card {
     const char *kind;
-    uint64_t turn; /* how many of its kind were dealt before */
+    uint64_t turn;  /* how many of its kind were dealt before */
+    uint64_t index; /* how many cards of the decks were dealt before */
 };
 
 cJSON *chaos_kinds_parse(const char *list)
@@ -37,22 +40,30 @@ static bool deal(const struct chaos_plan *plan, uint64_t index, struct card *car
     uint64_t kills = workloads < POD_KILLS_MAX ? workloads : POD_KILLS_MAX;
     const cJSON *kind;
     cJSON_ArrayForEach (kind, plan->kinds) {
+        if (same_text(kind->valuestring, "restart"))
+            continue;
         bool needs_pods = one_of(kind->valuestring, "pause-pod,drain");
         uint64_t copies =
             same_text(kind->valuestring, "kill-pod") ? kills : !needs_pods || workloads;
         for (uint64_t i = 0; i < copies; i++)
-            deck[size++] = (struct card){kind->valuestring, i};
+            deck[size++] = (struct card){.kind = kind->valuestring, .turn = i};
     }
-    if (!size)
+    uint64_t length = size + (workloads && json_has_str(plan->kinds, "restart"));
+    if (!length)
         return false;
-    uint64_t round = index / size;
+    uint64_t round = index / length, place = index % length;
+    if (place >= size) {
+        *card = (struct card){.kind = "restart", .turn = round};
+        return true;
+    }
     for (uint64_t i = size - 1; i > 0; i--) {
         uint64_t other = fault_scramble(fault_scramble(plan->seed, round), i) % (i + 1);
         struct card moved = deck[i];
         deck[i] = deck[other];
         deck[other] = moved;
     }
-    *card = deck[index % size];
+    *card = deck[place];
+    card->index = round * size + place;
     card->turn += round * (same_text(card->kind, "kill-pod") ? kills : 1);
     return true;
 }
@@ -80,8 +91,10 @@ static void target_workload(const struct chaos_plan *plan, const struct card *ca
     uint64_t first = fault_scramble(plan->seed, text_hash(TEXT_HASH_START, card->kind)) >> 1;
     const cJSON *workload = pick(plan->workloads, first + card->turn);
     json_set_str(rule, "target", workload->string);
-    json_set_nonzero(rule, "replica",
-                     (int64_t)(fault_scramble(random, 3) % (uint64_t)json_number_int(workload)));
+    if (!same_text(card->kind, "restart"))
+        json_set_nonzero(
+            rule, "replica",
+            (int64_t)(fault_scramble(random, 3) % (uint64_t)json_number_int(workload)));
 }
 
 cJSON *chaos_plan_rule(const struct chaos_plan *plan, uint64_t index)
@@ -89,7 +102,7 @@ cJSON *chaos_plan_rule(const struct chaos_plan *plan, uint64_t index)
     struct card card;
     if (!deal(plan, index, &card))
         return NULL;
-    uint64_t random = fault_scramble(~plan->seed, index);
+    uint64_t random = fault_scramble(~plan->seed, card.index);
     bool is_host_fault = one_of(card.kind, "power-off,partition");
     cJSON *rule = cJSON_CreateObject();
     json_set_str(rule, "fault",

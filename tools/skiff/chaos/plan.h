@@ -2,7 +2,8 @@
 #pragma once
 #include "tools/skiff/chaos/test_cluster.h"
 
-#define CHAOS_KINDS "kill-pod,pause-pod,kill-component,pause-component,drain,power-off,partition"
+#define CHAOS_KINDS                                                                                \
+    "kill-pod,pause-pod,kill-component,pause-component,drain,power-off,partition,restart"
 
 struct chaos_plan {
     uint64_t seed;

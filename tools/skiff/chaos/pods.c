@@ -57,6 +57,12 @@ static cJSON *summarize(const cJSON *pod, const cJSON *namespaces)
     cJSON *summary = cJSON_CreateObject();
     json_set_str(summary, "name", name);
     json_set_str(summary, "workload", workload);
+    json_set_str(summary, "kind",
+                 same_text(kind, "ReplicaSet") &&
+                         json_map_str(json_path(pod, "metadata.labels"), "pod-template-hash")
+                     ? "Deployment"
+                     : kind);
+    json_set_int(summary, "grace", json_int(pod, "spec.terminationGracePeriodSeconds", 0));
     json_set_str(summary, "order", order);
     json_set_str(summary, "uid", text_at(pod, "metadata.uid"));
     json_set_str(summary, "node", text_at(pod, "spec.nodeName"));
@@ -208,6 +214,15 @@ void pods_print_changes(const cJSON *before, const cJSON *now, const char *inden
         else
             buf_printf(out, "%s%s moved from %s to %s\n", indent, name, node, text_at(new, "node"));
     }
+}
+
+const cJSON *pods_find_starting(const cJSON *pods)
+{
+    const cJSON *pod;
+    cJSON_ArrayForEach (pod, pods)
+        if (!json_bool(pod, "ready", false) && !json_bool(pod, "deleted", false))
+            break;
+    return pod;
 }
 
 void pods_print_stranded(const cJSON *pods, const cJSON *hosts, struct buf *out)

@@ -1,7 +1,7 @@
 /* The pods that should keep running, as a snapshot: an array of summaries, sorted by workload. Each
- * has "name" and "workload" as NAMESPACE/NAME, "uid", "node", "containers" (the IDs of the running
- * ones, by name), "restarts", and the booleans "ready", "deleted", "backOff", "movable" and "own",
- * which marks the application's. */
+ * has "name" and "workload" as NAMESPACE/NAME, the workload's "kind", "uid", "node", "grace" (in
+ * seconds), "containers" (the IDs of the running ones, by name), "restarts", and the booleans
+ * "ready", "deleted", "backOff", "movable" and "own", which marks the application's. */
 #pragma once
 #include "tools/skiff/chaos/test_cluster.h"
 
@@ -21,5 +21,7 @@ const cJSON *pods_find_missing(const cJSON *before, const cJSON *now, const cJSO
 bool pods_await_restart(const cJSON *before, const cJSON *now);
 /* Appends an indented line for each pod that has moved, been replaced or restarted. */
 void pods_print_changes(const cJSON *before, const cJSON *now, const char *indent, struct buf *out);
+/* Returns a pod that is neither ready nor deleted, or NULL. */
+const cJSON *pods_find_starting(const cJSON *pods);
 /* Appends the workloads whose ready pods are all on these hosts. */
 void pods_print_stranded(const cJSON *pods, const cJSON *hosts, struct buf *out);

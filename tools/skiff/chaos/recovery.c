@@ -6,7 +6,6 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "tools/skiff/chaos/actions.h"
-#include "tools/skiff/chaos/injection.h"
 #include "tools/skiff/chaos/pods.h"
 #include "tools/skiff/cluster/api.h"
 
@@ -71,15 +70,6 @@ static bool check_nodes(const struct test_cluster *cluster, struct error **err)
     return list != NULL;
 }
 
-static const cJSON *find_starting(const cJSON *pods)
-{
-    const cJSON *pod;
-    cJSON_ArrayForEach (pod, pods)
-        if (!json_bool(pod, "ready", false) && !json_bool(pod, "deleted", false))
-            break;
-    return pod;
-}
-
 static enum recovery check(struct expectation *expected, cJSON **pods, struct error **err)
 {
     struct chaos *chaos = expected->chaos;
@@ -93,7 +83,7 @@ static enum recovery check(struct expectation *expected, cJSON **pods, struct er
     bool may_be_starting = !expected->before && time_monotonic_ms() - expected->began_ms <
                                                     (int64_t)START_MS * chaos->cluster.slowness;
     const cJSON *missing = may_be_starting
-                               ? find_starting(now)
+                               ? pods_find_starting(now)
                                : pods_find_missing(expected->before, now, expected->ended);
     if (missing) {
         error_setf(err, "a pod of %s is not ready", json_str(missing, "workload"));

@@ -8,7 +8,8 @@
 #include "common/program/component.h"
 #include "common/testing/rule_file.h"
 
-#define FAULTS "kill,pause,drain,power-off,partition"
+#define FAULTS          "kill,pause,drain,power-off,partition,restart"
+#define TIMELESS_FAULTS "kill,restart"
 enum { DEFAULT_DURATION_MS = 10000, DURATION_MAX_MS = 3600000 };
 
 struct chaos_target chaos_target_parse(const char *text)
@@ -44,7 +45,8 @@ static const char *problem_of(const cJSON *field, const char *fault, bool has_po
     const char *name = field->string;
     int64_t ms = 0;
     if ((one_of(name, "from,loss,one-way") && !same_text(fault, "partition")) ||
-        (same_text(name, "for") && same_text(fault, "kill")) ||
+        (same_text(name, "for") && one_of(fault, TIMELESS_FAULTS)) ||
+        (same_text(name, "replica") && same_text(fault, "restart")) ||
         (same_text(name, "container") && !(has_pod && one_of(fault, "kill,pause"))))
         return "has no effect on this fault";
     if (same_text(name, "for"))
@@ -70,6 +72,10 @@ static bool check_rule(const cJSON *rule, struct error **err)
     cleanup_free char *program = target.program;
     if (!*fault || !one_of(fault, FAULTS)) {
         error_setf(err, "the fault must be one of " FAULTS);
+        return false;
+    }
+    if (same_text(fault, "restart") && !target.workload) {
+        error_setf(err, "the target must be NAMESPACE/NAME of a workload");
         return false;
     }
     if (!*text || (one_of(fault, "kill,pause") && !program && !target.workload)) {
@@ -134,14 +140,14 @@ cJSON *chaos_rules_from_names(const char *list, const char *duration, struct err
         cJSON_AddItemToArray(rules, rule);
         json_set_str(rule, "fault", word);
         json_set_str(rule, "target", target);
-        json_set_str(rule, "for", same_text(word, "kill") ? NULL : duration);
+        json_set_str(rule, "for", one_of(word, TIMELESS_FAULTS) ? NULL : duration);
     }
     return check_rules(rules, "fault", err);
 }
 
 int64_t chaos_rule_duration_ms(const cJSON *rule)
 {
-    int64_t ms = same_text(json_str_or(rule, "fault", ""), "kill") ? 0 : DEFAULT_DURATION_MS;
+    int64_t ms = one_of(json_str_or(rule, "fault", ""), TIMELESS_FAULTS) ? 0 : DEFAULT_DURATION_MS;
     if (json_str(rule, "for"))
         component_parse_duration(json_str(rule, "for"), &ms);
     return ms;
@@ -161,6 +167,10 @@ cJSON *chaos_rules_for(const cJSON *faults, const bool *chosen, int variant)
 void chaos_rule_describe(const cJSON *rule, struct buf *out)
 {
     const char *fault = json_str_or(rule, "fault", ""), *text = json_str_or(rule, "target", "");
+    if (same_text(fault, "restart")) {
+        buf_printf(out, "%s gets a rolling restart", text);
+        return;
+    }
     struct chaos_target target = chaos_target_parse(text);
     cleanup_free char *program = target.program;
     if (!one_of(fault, "kill,pause") && (program || target.workload))

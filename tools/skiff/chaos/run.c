@@ -7,12 +7,15 @@
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/linux/child.h"
+#include "tools/skiff/chaos/downtime.h"
 #include "tools/skiff/chaos/injection.h"
 #include "tools/skiff/chaos/plan.h"
 #include "tools/skiff/chaos/pods.h"
 #include "tools/skiff/chaos/recovery.h"
+#include "tools/skiff/chaos/removal.h"
 #include "tools/skiff/chaos/rules.h"
 #include "tools/skiff/chaos/step.h"
+#include "tools/skiff/chaos/timing.h"
 
 enum { STATUS_FAILED = 1, LONG_RUN_MS = 300000, HOLD_POLL_MS = 20 };
 
@@ -21,6 +24,7 @@ struct run {
     struct outcome *outcome;
     cJSON *pods; /* the latest snapshot */
     int64_t began_ms;
+    int skipped;        /* faults that did not take place */
     struct buf verdict; /* why it has failed */
 };
 
@@ -84,11 +88,9 @@ static bool prepare(struct run *run, struct error **err)
 
 static void print_outage(const char *name, const struct outage *outage)
 {
-    if (!outage->longest_ms && !outage->failed)
-        printf("%s up", name);
-    else
-        printf("%s down %.1f s (%d of %d requests failed)", name, (double)outage->longest_ms / 1000,
-               outage->failed, outage->total);
+    cleanup_buf struct buf text = {0};
+    outage_describe(outage, &text);
+    printf("%s %s%s", name, outage->down_ms ? "down " : "up", outage->down_ms ? text.data : "");
 }
 
 static void print_effects(const struct run *run, const cJSON *before, int64_t recovery_ms)
@@ -105,22 +107,43 @@ static void print_effects(const struct run *run, const cJSON *before, int64_t re
     printf("\n%s", buf_str(&changes));
 }
 
+static bool fail(struct run *run)
+{
+    run->outcome->status = STATUS_FAILED;
+    return false;
+}
+
 static bool check_probe(struct run *run, const cJSON *step, const cJSON *before)
 {
-    const struct outage probe = monitor_read(run->chaos->probe);
-    int64_t allowed_ms = run->chaos->downtime_max_ms;
-    if (allowed_ms ? probe.longest_ms <= allowed_ms : !probe.failed)
+    const struct chaos *chaos = run->chaos;
+    const struct outage probe = monitor_read(chaos->probe);
+    const struct downtime_limits limits = {chaos->downtime_max_ms, chaos->fails_over_fast,
+                                           chaos->cluster.slowness};
+    if (downtime_is_allowed(&limits, json_str(step, "fault"), &probe, &run->verdict))
         return true;
-    run->outcome->status = STATUS_FAILED;
-    buf_printf(&run->verdict, "the probe was down for %.1f s, and --max-downtime allows %g s",
-               (double)probe.longest_ms / 1000, (double)allowed_ms / 1000);
     if (probe.failed)
         buf_printf(&run->verdict, ". Its last error: %s", probe.last_error);
     cleanup_buf struct buf stranded = {0};
     pods_print_stranded(before, json_get(step, "hosts"), &stranded);
-    if (stranded.len && !json_get(step, "program"))
+    if (stranded.len && json_get(step, "hosts")->child && !json_get(step, "program"))
         buf_printf(&run->verdict, ". No other node had a pod of %s", stranded.data);
-    return false;
+    return fail(run);
+}
+
+/* All that is wrong is named at once, because a container that had to be killed may be why requests
+ * have failed. */
+static bool check_application(struct run *run, const cJSON *step, const cJSON *before,
+                              const struct injection *injection)
+{
+    cleanup_buf struct buf killed = {0};
+    if (injection->forced_stops)
+        forced_stops_describe(injection->forced_stops, injection->removed, &killed);
+    check_probe(run, step, before);
+    const struct buf *const problems[] = {&injection->obstacle, &killed};
+    for (size_t i = 0; i < ARRAY_LEN(problems); i++)
+        if (problems[i]->len)
+            buf_printf(&run->verdict, "%s%s", run->verdict.len ? "; " : "", problems[i]->data);
+    return !run->verdict.len || fail(run);
 }
 
 static void record_fault(struct run *run, const cJSON *rule)
@@ -141,8 +164,8 @@ static bool undo_faults(struct chaos *chaos, struct error **err)
     return false;
 }
 
-/* Returns the number of hosts that it has changed, or -1. */
-static int inject_and_undo(struct run *run, const cJSON *step, struct error **err)
+static bool inject_and_undo(struct run *run, const cJSON *step, const cJSON *before,
+                            struct injection *injection, struct error **err)
 {
     struct chaos *chaos = run->chaos;
     int64_t seconds = (time_monotonic_ms() - run->began_ms) / 1000;
@@ -154,28 +177,46 @@ static int inject_and_undo(struct run *run, const cJSON *step, struct error **er
     fflush(stdout);
     monitor_reset(chaos->api);
     monitor_reset(chaos->probe);
-    int count = injection_start(chaos, step, err);
-    if (count > 0)
+    bool is_injected = injection_start(chaos, step, before, injection, err);
+    if (is_injected && !injection->missed && !injection->obstacle.len) {
         chaos_wait(chaos, duration_ms);
-    return undo_faults(chaos, err) ? count : -1;
+        injection_confirm(chaos, injection);
+    }
+    return undo_faults(chaos, err) && is_injected;
+}
+
+static enum recovery recover(struct run *run, const cJSON *step, const cJSON *before,
+                             struct error **reason)
+{
+    enum recovery state = recovery_wait(run->chaos, step, before, &run->pods, reason);
+    if (state == RECOVERED && same_text(json_str(step, "fault"), "drain") &&
+        removal_spread_again(run->chaos, before, run->pods))
+        state = recovery_wait(run->chaos, step, before, &run->pods, reason);
+    return state;
 }
 
 static bool try_fault(struct run *run, const cJSON *rule, struct error **err)
 {
     struct chaos *chaos = run->chaos;
+    cleanup_injection struct injection injection = {0};
     cleanup_json cJSON *before = pods_read(&chaos->cluster, chaos->namespaces, err);
     cleanup_json cJSON *step = before ? step_from_rule(&chaos->cluster, rule, before, err) : NULL;
-    int count = step ? inject_and_undo(run, step, err) : -1;
-    if (count <= 0)
-        return count == 0 && chaos_wait(chaos, 1000);
+    if (!step || !inject_and_undo(run, step, before, &injection, err))
+        return false;
+    if (injection.missed) {
+        printf(CHAOS_INDENT "skipped: %s\n", injection.missed);
+        run->skipped++;
+        return chaos_wait(chaos, 1000);
+    }
     record_fault(run, rule);
     cleanup_error struct error *reason = NULL;
     int64_t undone_ms = time_monotonic_ms();
-    enum recovery state = recovery_wait(chaos, step, before, &run->pods, &reason);
+    enum recovery state = recover(run, step, before, &reason);
     if (state == INTERRUPTED)
         return false;
     print_effects(run, before, state == RECOVERED ? time_monotonic_ms() - undone_ms : -1);
-    return judge_recovery(run, state, reason, err) && check_probe(run, step, before) &&
+    return judge_recovery(run, state, reason, err) &&
+           check_application(run, step, before, &injection) &&
            (chaos->runs_during ? check_command(run) : run_command(run));
 }
 
@@ -211,6 +252,7 @@ static bool try_faults(struct run *run, int64_t seed, const cJSON *rules, struct
     if (rules && !rules->child)
         return true;
     print_title(run->chaos, workloads);
+    run->chaos->fails_over_fast = timing_print(&run->chaos->cluster);
     if (run->chaos->namespaces->child && !workloads->child) {
         error_setf(err, "--namespace names no namespace with a ready pod");
         return false;
@@ -234,9 +276,15 @@ static void write_report(const struct run *run, const char *seed)
         buf_printf(&outcome->report, "skiff: it fails before any fault: %s\n", run->verdict.data);
         return;
     }
+    if (!count && !outcome->status)
+        return;
+    cleanup_free char *skipped = mem_printf("; %d more did not take place", run->skipped);
     buf_printf(&outcome->report, "skiff: %s under %d fault%s%s%s%s\n",
                outcome->status ? "failed" : "passed", count, count == 1 ? "" : "s", seed,
-               outcome->status ? ": " : "", buf_str(&run->verdict));
+               outcome->status ? ": "
+               : run->skipped  ? skipped
+                               : "",
+               buf_str(&run->verdict));
     if (outcome->status)
         json_set_int(cJSON_GetArrayItem(outcome->faults, count - 1), "suspicion", SUSPICION_HIGH);
 }
@@ -274,7 +322,14 @@ static bool hold_rule(struct chaos *chaos, const cJSON *rule, struct error **err
         pods || !needs_pods ? step_from_rule(&chaos->cluster, rule, pods, err) : NULL;
     if (step)
         puts(json_str(step, "text"));
-    return step && injection_start(chaos, step, err) >= 0 && chaos_wait(chaos, 0);
+    cleanup_injection struct injection injection = {0};
+    if (!step || !injection_start(chaos, step, NULL, &injection, err))
+        return false;
+    if (injection.missed)
+        printf(CHAOS_INDENT "skipped: %s\n", injection.missed);
+    if (injection.obstacle.len)
+        error_setf(err, "%s", injection.obstacle.data);
+    return !injection.obstacle.len && chaos_wait(chaos, 0);
 }
 
 int chaos_hold(struct chaos *chaos, struct error **err)

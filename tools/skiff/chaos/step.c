@@ -98,7 +98,10 @@ static void describe(cJSON *step, const cJSON *pod, bool is_leader)
         buf_printf(&text, "%s in ", json_str(step, "container"));
     if (one_of(fault, "kill,pause"))
         buf_printf(&text, "%s on ", program ? program : json_str(pod, "name"));
-    add_names(&text, json_get(step, "hosts"));
+    if (same_text(fault, "restart"))
+        buf_adds(&text, json_str(step, "workload"));
+    else
+        add_names(&text, json_get(step, "hosts"));
     if (is_leader)
         buf_printf(&text, " (%s)", json_str(step, "target"));
     if (same_text(fault, "partition"))
@@ -132,6 +135,11 @@ cJSON *step_from_rule(const struct test_cluster *cluster, const cJSON *rule, con
         json_set_str(step, "program", program);
         if (pod && !choose_containers(step, pod, err))
             return NULL;
+    }
+    if (same_text(json_str(rule, "fault"), "restart")) {
+        json_set_str(step, "workload", json_str(pod, "workload"));
+        json_set_str(step, "kind", json_str(pod, "kind"));
+        json_set(step, "hosts", cJSON_CreateArray());
     }
     describe(step, pod, target.is_leader);
     return json_dup(step);

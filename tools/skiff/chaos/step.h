@@ -1,5 +1,6 @@
 /* A step is a rule whose target has been looked up. Beside the rule's fields it has "hosts", an
- * array; "program", or "containers", an array of IDs, for a signal; and "text", which says what it
+ * array; "program", or "containers", an array of IDs, for a signal; "workload" and its "kind" for
+ * a restart; and "text", which says what it
  * does. It holds all that is needed to undo it. */
 #pragma once
 #include "tools/skiff/chaos/test_cluster.h"

@@ -7,7 +7,6 @@
 #include "common/base/text.h"
 #include "tools/skiff/base/console.h"
 #include "tools/skiff/base/files.h"
-#include "tools/skiff/chaos/actions.h"
 
 /* Other runs do not see the file before it is locked. */
 static bool create_file(struct undo_log *log, struct error **err)
@@ -29,16 +28,16 @@ static bool create_file(struct undo_log *log, struct error **err)
     return false;
 }
 
-bool undo_log_do(struct undo_log *log, const cJSON *action, struct error **err)
+enum action_result undo_log_do(struct undo_log *log, const cJSON *action, struct error **err)
 {
     if (!action_needs_undo(action))
         return action_do(log->cluster, action, err);
     if (!log->path && !create_file(log, err))
-        return false;
+        return ACTION_FAILED;
     cleanup_free char *line = json_text(action);
     if (dprintf(log->fd, "%s\n", line) < 0 || fdatasync(log->fd) != 0) {
         error_set_errno(err, errno, "write %s", log->path);
-        return false;
+        return ACTION_FAILED;
     }
     json_array_insert(log->actions, 0, json_dup(action));
     return action_do(log->cluster, action, err);

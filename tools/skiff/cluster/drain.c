@@ -29,8 +29,13 @@ char *drain_evict_pod(struct kube_client *client, const char *namespace, const c
         json_set_str(eviction, "metadata.name", name);
         cJSON_Delete(kube_create(client, path, eviction, &refusal));
     }
-    return mem_printf("pod %s/%s: %s", namespace, name,
-                      refusal ? refusal->message : "it is shutting down");
+    cleanup_json cJSON *details = refusal && refusal->details
+                                      ? json_parse(refusal->details, strlen(refusal->details), NULL)
+                                      : NULL;
+    const char *cause = json_str(cJSON_GetArrayItem(json_get(details, "causes"), 0), "message");
+    return mem_printf("pod %s/%s: %s%s%s", namespace, name,
+                      refusal ? refusal->message : "it is shutting down", cause ? " " : "",
+                      cause ? cause : "");
 }
 
 static bool is_empty(void *argument, struct error **err)

@@ -14,7 +14,7 @@
 #include "tools/skiff/commands/sandbox.h"
 #include "tools/skiff/search/search.h"
 
-enum { DEFAULT_DURATION_MS = 120000, DEFAULT_DOWNTIME_MS = 5000, DEFAULT_TIMEOUT_MS = 120000 };
+enum { DEFAULT_DURATION_MS = 120000, DEFAULT_TIMEOUT_MS = 120000 };
 
 const struct command command_chaos = {
     .name = "chaos",
@@ -24,12 +24,15 @@ const struct command command_chaos = {
         "Injects one fault after another into the sandbox or the three containers, and\n"
         "refuses any other cluster. The command runs before the first fault and after each.\n"
         "All faults are undone at the end. The exit status is 0 if the application has\n"
-        "survived, the command's if that has failed, 1 if the probe was down too long or a\n"
-        "pod has not come back, and 125 if the test could not be made.\n"
+        "survived, the command's if that has failed, 1 if the probe or a pod has failed, and\n"
+        "125 if the test could not be made.\n"
         "\n"
-        "The kinds are kill-pod, pause-pod, kill-component, pause-component, drain, power-off\n"
-        "and partition. A named fault is kill, pause, drain, power-off or partition, with a\n"
-        "target such as shop/web, worker-1, kubelet@worker-1 or store-leader.",
+        "By default the probe may fail or stall for 5s in each fault, and no request may fail\n"
+        "in a drain or restart. A container must exit within its grace period.\n"
+        "\n"
+        "The kinds are kill-pod, pause-pod, kill-component, pause-component, drain, power-off,\n"
+        "partition and restart. A named fault is kill, pause, drain, power-off, partition or\n"
+        "restart, with a target such as shop/web, worker-1, kubelet@worker-1 or store-leader.",
     .examples = "skiff chaos --duration 2m --probe http://shop.localhost:8080/ -- ./check-my-data\n"
                 "skiff chaos --fault kill:store-leader\n"
                 "skiff chaos --namespace shop --faults kill-pod,drain --search 30m -- ./check",
@@ -37,8 +40,7 @@ const struct command command_chaos = {
         (const struct command_option[]){
             {"duration", "DURATION", "How long to go on with new faults (default 2m)", NULL},
             {"probe", "URL", "Request this ten times a second", NULL},
-            {"max-downtime", "DURATION", "How long the probe may fail at a time (default 5s)",
-             NULL},
+            {"max-downtime", "DURATION", "How long the probe may fail or stall in one fault", NULL},
             {"namespace", "NAMES", "The application's namespaces (default: all but Skiff's)", NULL},
             {"faults", "KINDS|FILE", "The kinds for the seed to choose from, or rules", NULL},
             {"fault", "FAULTS", "Inject only these, each as FAULT:TARGET", NULL},
@@ -138,8 +140,6 @@ static bool open_cluster(const struct invocation *invocation, struct chaos *chao
         return false;
     if (chaos->timeout_ms < 0)
         chaos->timeout_ms = (int64_t)DEFAULT_TIMEOUT_MS * cluster->slowness;
-    if (chaos->downtime_max_ms < 0)
-        chaos->downtime_max_ms = (int64_t)DEFAULT_DOWNTIME_MS * cluster->slowness;
     chaos->undo = (struct undo_log){.cluster = cluster, .timeout_ms = chaos->timeout_ms};
     cleanup_free char *kubeconfig = realpath(cluster->kubeconfig, NULL);
     setenv("KUBECONFIG", kubeconfig ? kubeconfig : cluster->kubeconfig, 1);

@@ -1,0 +1,6 @@
+/* Finds out how soon a test cluster reacts to a dead machine: the setting `failover`. */
+#pragma once
+#include "tools/skiff/chaos/test_cluster.h"
+
+/* Prints a line that names the timing. Returns false if a node has Kubernetes'. */
+bool timing_print(const struct test_cluster *cluster);
