@@ -39,6 +39,15 @@ spec:
     spec:
       serviceAccountName: my-nest-app
       terminationGracePeriodSeconds: 10
+      topologySpreadConstraints: # so that no node has all copies, also after a rollout
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels:
+              app: my-nest-app
+          matchLabelKeys: [pod-template-hash]
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -71,9 +80,10 @@ spec:
             httpGet:
               path: /healthz
               port: http
-            periodSeconds: 2
-            timeoutSeconds: 5 # a busy node must not lose its copy
-            failureThreshold: 3
+            # Only this takes a copy that hangs out of the Service. One long wait spares a busy copy better than several short ones.
+            periodSeconds: 1
+            timeoutSeconds: 3
+            failureThreshold: 1
           livenessProbe:
             httpGet:
               path: /healthz

@@ -1,3 +1,4 @@
+{{- if .Values.storage }}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -7,3 +8,4 @@ spec:
   resources:
     requests:
       storage: {{ .Values.storage }}
+{{- end }}

@@ -16,6 +16,17 @@ spec:
     spec:
       serviceAccountName: {{ .Release.Name }}
       securityContext: {runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000}
+      {{- if not .Values.storage }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels:
+              app: {{ .Release.Name }}
+          matchLabelKeys: [pod-template-hash]
+      {{- end }}
       containers:
         - name: app
           image: {{ .Values.image | quote }}
@@ -32,8 +43,14 @@ spec:
             requests: {cpu: 50m, memory: 64Mi}
           readinessProbe:
             httpGet: {path: /healthz, port: http}
-            periodSeconds: 2
+            periodSeconds: 1
+            timeoutSeconds: 3
+            failureThreshold: 1
       volumes:
         - name: data
+          {{- if .Values.storage }}
           persistentVolumeClaim:
             claimName: {{ .Release.Name }}
+          {{- else }}
+          emptyDir: {}
+          {{- end }}
