@@ -1,5 +1,6 @@
-/* Each request has a thread of its own, so a request that hangs does not delay the next. outage.c
- * does the counting. */
+/* Each request has a thread of its own, so a request that hangs does not delay the next. There are
+ * enough slots for all that can be under way before the first times out. The results go into a
+ * log, from which outage.c computes the downtime. */
 #include "tools/skiff/chaos/monitor.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"

@@ -1,4 +1,5 @@
-/* A removal may take as long as it makes progress. It is stuck when no pod has been deleted or has
+/* The pods to remove are chosen once, by UID, so that replacements with the same name stay.
+ * A removal may take as long as it makes progress. It is stuck when no pod has been deleted or has
  * gone for a while, which is longer if a pod is starting or has a grace period to use. */
 #include "tools/skiff/chaos/removal.h"
 #include <sys/param.h>
