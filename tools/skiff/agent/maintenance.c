@@ -1,6 +1,6 @@
 /* The agent's periodic pass. On every machine it renews certificates. On a control plane it also
  * keeps cluster-info current and the manifests of /etc/kubernetes/addons applied,
- * and scales the add-ons when a second node comes. What fails is tried again soon. */
+ * and scales the add-ons when a node joins. What fails is tried again soon. */
 #include <poll.h>
 #include <stdatomic.h>
 #include <string.h>

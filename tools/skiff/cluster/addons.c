@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/base/names.h"
 #include "common/base/text.h"
+#include "common/json/json_find.h"
 #include "common/tls/x509.h"
 #include "tools/skiff/base/files.h"
 #include "tools/skiff/base/network.h"
@@ -26,7 +27,8 @@
 /* On the published settings. Without it, the add-ons are those of a release that kept no record. */
 #define RECORDS_ANNOTATION "skiff.dev/records-created-objects"
 #define SETTINGS_PATH      "/api/v1/namespaces/kube-system/configmaps/" SETTINGS_CONFIG_MAP
-enum { REPLICAS_MAX = 2 };
+/* With three machines, any one of them serves alone. Releases without the annotation chose two. */
+enum { REPLICAS_MAX = 3, UNRECORDED_REPLICAS = 2 };
 
 #define EMBED(name, path)                                                                          \
     __asm__(".pushsection .rodata\n" #name ": .incbin \"" path "\"\n.byte 0\n.popsection");        \
@@ -80,7 +82,7 @@ static void add_tracing(const struct machine *machine, cJSON *deployment)
         json_append_str(json_ensure_array(container, "args"), "--flow");
     if (*endpoint)
         json_set_str(add_variable(container, "OTEL_EXPORTER_OTLP_ENDPOINT"), "value", endpoint);
-    if (has_flow || *endpoint)
+    if ((has_flow || *endpoint) && !json_find(json_get(container, "env"), "name", "NODE_NAME"))
         json_set_str(add_variable(container, "NODE_NAME"), "valueFrom.fieldRef.fieldPath",
                      "spec.nodeName");
 }
@@ -237,7 +239,7 @@ bool addons_refresh_cluster_info(const struct machine *machine, struct kube_clie
     return manifests_apply(client, objects, err);
 }
 
-/* One for each ready node, up to two; or -1. Counting only ready nodes spreads the replicas. */
+/* One for each ready node, up to three; or -1. Counting only ready nodes spreads the replicas. */
 static int replicas_for_nodes(struct kube_client *client, struct error **err)
 {
     cleanup_json cJSON *nodes = api_get(client, err, "/api/v1/nodes?limit=20");
@@ -251,11 +253,11 @@ static int replicas_for_nodes(struct kube_client *client, struct error **err)
 }
 
 /* 0 if there is no Deployment. */
-static int chosen_replicas(struct kube_client *client, const char *path)
+static int chosen_replicas(struct kube_client *client, const char *path, int if_unrecorded)
 {
     cleanup_json cJSON *live = api_get(client, NULL, "%s", path);
     const char *chosen = json_map_str(json_path(live, "metadata.annotations"), REPLICAS_ANNOTATION);
-    return chosen ? atoi(chosen) : live ? REPLICAS_MAX : 0;
+    return chosen ? atoi(chosen) : live ? if_unrecorded : 0;
 }
 
 static void set_replicas(cJSON *deployment, int replicas)
@@ -282,7 +284,7 @@ static bool apply_addon(const struct machine *machine, struct kube_client *clien
         cleanup_free char *path = deployment_path(client, addon, err);
         if (!path)
             return false;
-        int chosen = chosen_replicas(client, path);
+        int chosen = chosen_replicas(client, path, UNRECORDED_REPLICAS);
         set_replicas(object, chosen > replicas ? chosen : replicas);
         /* The image keeps its name, so its stamp is what makes a new one roll out. */
         cleanup_free char *stamp = images_stamp(addon->image);
@@ -351,30 +353,36 @@ bool addons_check_names(const cJSON *former, const struct machine *machine, stru
     return true;
 }
 
+/* Looks again after a change, which may have overwritten another control plane's higher count. */
+static bool scale_deployment(struct kube_client *client, const char *deployment, struct error **err)
+{
+    cleanup_free char *path = mem_printf("%s?fieldManager=skiff", deployment);
+    for (int i = 0; i < REPLICAS_MAX; i++) {
+        int chosen = chosen_replicas(client, deployment, REPLICAS_MAX);
+        int replicas = chosen < REPLICAS_MAX ? replicas_for_nodes(client, err) : chosen;
+        if (replicas <= chosen)
+            return replicas >= 0;
+        cleanup_json cJSON *patch = cJSON_CreateObject();
+        set_replicas(patch, replicas);
+        struct error *failure = NULL;
+        cleanup_json cJSON *answer = kube_merge_patch(client, path, patch, &failure);
+        if (!answer) {
+            bool is_absent = failure->code == 404;
+            error_move(is_absent ? NULL : err, failure);
+            return is_absent;
+        }
+    }
+    return true;
+}
+
 bool addons_scale(const struct machine *machine, struct kube_client *client, struct error **err)
 {
     for (size_t i = 0; i < ARRAY_LEN(addons); i++) {
         if (!runs_pods(machine, &addons[i]))
             continue;
         cleanup_free char *deployment = deployment_path(client, &addons[i], err);
-        if (!deployment)
+        if (!deployment || !scale_deployment(client, deployment, err))
             return false;
-        int chosen = chosen_replicas(client, deployment);
-        int replicas = chosen < REPLICAS_MAX ? replicas_for_nodes(client, err) : chosen;
-        if (replicas < 0)
-            return false;
-        if (replicas <= chosen)
-            continue;
-        cleanup_json cJSON *patch = cJSON_CreateObject();
-        set_replicas(patch, replicas);
-        cleanup_free char *path = mem_printf("%s?fieldManager=skiff", deployment);
-        struct error *failure = NULL;
-        cleanup_json cJSON *answer = kube_merge_patch(client, path, patch, &failure);
-        if (!answer && failure->code != 404) {
-            error_move(err, failure);
-            return false;
-        }
-        error_free(failure);
     }
     const char *dns = dns_addon_deployment_name(client, err);
     return dns && offline_dns_reconcile(client, dns, err) && offline_ingress_reconcile(client, err);

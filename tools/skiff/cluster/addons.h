@@ -15,7 +15,7 @@ bool addons_remove(const struct machine *machine, struct kube_client *client,
 /* Fails if an add-on that the `former` settings had off needs the name of an object of the user's.
  */
 bool addons_check_names(const cJSON *former, const struct machine *machine, struct error **err);
-/* Gives DNS and the ingress controller their second replica once there is a second node, and
+/* Gives DNS and the ingress controller a replica for each ready node, up to three, and
  * nodes that restart offline their own DNS server. */
 bool addons_scale(const struct machine *machine, struct kube_client *client, struct error **err);
 /* Whether each add-on that is on has an available pod. */

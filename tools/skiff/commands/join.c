@@ -6,6 +6,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/json/json_find.h"
 #include "common/tls/x509.h"
 #include "tools/skiff/base/console.h"
 #include "tools/skiff/base/files.h"
@@ -167,6 +168,26 @@ static bool test_paths(struct machine *machine, struct error **err)
 static const struct step step_test_paths = {"Test the paths to the other nodes", test_paths,
                                             machine_awaits_pods};
 
+static bool has_lost_first_taint(const cJSON *node)
+{
+    return !json_find(json_path(node, "spec.taints"), "key", "node.kubernetes.io/not-ready");
+}
+
+/* The agents do this too, but only once a minute. So a failure here is not an error. */
+static bool scale_addons(struct machine *machine, struct error **err)
+{
+    (void)err;
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, NULL);
+    if (!client || !machine_awaits_pods(machine))
+        return true;
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, machine_name(machine), NULL);
+    cleanup_json cJSON *node = api_await(client, path, has_lost_first_taint, NULL);
+    if (node)
+        addons_scale(machine, client, NULL);
+    return true;
+}
+static const struct step step_scale_addons = {NULL, scale_addons, machine_is_control_plane};
+
 static void detect_nat(struct machine *machine)
 {
     const char *setting = "nodeRegistration.behindNAT";
@@ -224,7 +245,8 @@ static bool prepare_and_join(const struct invocation *invocation, struct error *
                          &step_install_services, &step_become_member, &step_begin_runtime,
                          &step_start_control_plane, &step_bind_cluster_admins,
                          &step_start_containerd, &step_import_addon_images, &step_bootstrap_kubelet,
-                         &step_start_node, &step_wait_for_node, &step_finish, &step_test_paths),
+                         &step_start_node, &step_wait_for_node, &step_finish, &step_test_paths,
+                         &step_scale_addons),
                    &machine, invocation, err))
         return false;
     if (invocation_has(invocation, "dry-run"))
