@@ -113,6 +113,27 @@ bool backends_note_slice(struct backends *b, const struct kube_object *slice)
     return served != NULL;
 }
 
+bool backends_each_endpoint(struct backends *b, bool (*visit)(void *ctx, const cJSON *endpoint),
+                            void *ctx)
+{
+    cleanup_strmap struct strmap services = {0};
+    pthread_mutex_lock(&b->lock);
+    STRMAP_EACH (entry, &b->served)
+        if (((struct served_service *)entry->value)->backends.count)
+            strmap_add(&services, entry->key);
+    pthread_mutex_unlock(&b->lock);
+    STRMAP_EACH (service, &services) {
+        cleanup_objects struct kube_object_list slices = {0};
+        informer_by_index(b->slices, "service", service->key, &slices);
+        const cJSON *endpoint;
+        for (size_t i = 0; i < slices.count; i++)
+            cJSON_ArrayForEach (endpoint, json_get(slices.items[i]->json, "endpoints"))
+                if (!visit(ctx, endpoint))
+                    return false;
+    }
+    return true;
+}
+
 bool backends_include_service(const struct backends *b, const char *service_key)
 {
     return strmap_has(&b->served, service_key);

@@ -9,7 +9,8 @@
 #include "common/base/strmap.h"
 
 #define BACKENDS_SLICE_FIELDS                                                                      \
-    "metadata.labels addressType ports endpoints.addresses endpoints.conditions.ready"
+    "metadata.labels addressType ports endpoints.addresses endpoints.conditions.ready "            \
+    "endpoints.nodeName"
 
 struct backends;
 /* Adds an index to `slices`, which must not have started. */
@@ -20,6 +21,10 @@ void backends_free(struct backends *b);
 void backends_set(struct backends *b, const struct strmap *wanted);
 /* Marks the slice's Service as changed; any thread. False if it is no backend, or slice is NULL. */
 bool backends_note_slice(struct backends *b, const struct kube_object *slice);
+/* Visits the endpoints in the slices of all backends, ready or not, until `visit` returns false.
+ * Returns whether it has visited all; any thread. */
+bool backends_each_endpoint(struct backends *b, bool (*visit)(void *ctx, const cJSON *endpoint),
+                            void *ctx);
 bool backends_include_service(const struct backends *b, const char *service_key);
 /* All endpoints of a backend, as model_endpoints() gives them. From then on, until the next
  * backends_set(), a change of its Service makes backends_copy_is_stale() true. */

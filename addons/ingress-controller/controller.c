@@ -58,6 +58,7 @@ static void on_slice(void *userdata, enum informer_event event, const struct kub
     if (!backends_note_slice(c->backends, new_object) && !was_backend)
         return;
     steps_note_change(c, new_object ? new_object : old);
+    avoidance_note_change(c->avoidance);
     workqueue_add(c->queue, ENDPOINTS_KEY);
 }
 
@@ -261,6 +262,7 @@ static void choose_backends(struct round *r)
     if (fallback[0] != '/')
         add_key(&keys, fallback);
     backends_set(r->c->backends, &keys);
+    avoidance_note_change(r->c->avoidance);
 }
 
 /* Gives a document to nginx unless it has it. */
@@ -538,6 +540,14 @@ struct controller *controller_start(const struct controller_options *o, struct e
     c->services = start_informer(c, "v1", "services", NULL);
     c->slices = watch_slices(c);
     c->backends = backends_new(c->services, c->slices);
+    c->avoidance = avoidance_start(&(struct avoidance_options){.node_name = o->node_name,
+                                                               .node_address = o->node_address,
+                                                               .backends = c->backends,
+                                                               .nginx = c->nginx,
+                                                               .relay = c->relay},
+                                   err);
+    if (!c->avoidance)
+        return NULL;
     informer_add_index(c->services, GATEWAY_SERVICE_INDEX, gateway_services_index);
     gateway_aliases_add_index(c->services);
     c->secrets = start_informer(c, "v1", "secrets", "type=kubernetes.io/tls");
@@ -570,6 +580,7 @@ void controller_stop(struct controller *c, int64_t grace_ms)
     workqueue_shut_down(c->queue);
     pthread_join(c->worker, NULL);
     leader_election_release(c->election);
+    avoidance_stop(c->avoidance);
     int64_t until = time_monotonic_ms() + grace_ms;
     relay_close(c->relay);
     nginx_stop(c->nginx, grace_ms);

@@ -17,10 +17,11 @@ struct controller_options {
     const char *config_map;      /* "namespace/name" of the administrator's settings */
     const char *default_backend; /* "namespace/name" of a Service: for what nobody serves, and for
                                     pages of errors; "" for none */
-    const char *default_certificate; /* "namespace/name" of a Secret; "" for nginx' own */
-    bool needs_config_map;           /* nothing is served without it */
-    bool update_status;              /* false: never becomes the leader */
-    const char *ns, *identity;       /* of the lease for who writes statuses and events */
+    const char *default_certificate;      /* "namespace/name" of a Secret; "" for nginx' own */
+    bool needs_config_map;                /* nothing is served without it */
+    bool update_status;                   /* false: never becomes the leader */
+    const char *ns, *identity;            /* of the lease for who writes statuses and events */
+    const char *node_name, *node_address; /* of the pod's node; may be NULL */
     const char *nginx, *nginx_conf, *run_dir;
     int workers;
 };

@@ -8,7 +8,8 @@
 #include "common/tls/sha256.h"
 #include "addons/ingress-controller/controller_internal.h"
 
-/* Takes `entry`. `depends_on`: what else decides about the connections. */
+/* Takes `entry`. `depends_on`: what else decides about the connections. Each pod has a socket, so
+ * that affinity, hashing, retries and avoided nodes stay with nginx. */
 static void add_socket(const struct round *r, cJSON *document, cJSON *entry, const char *depends_on,
                        cJSON *endpoints)
 {
@@ -23,6 +24,7 @@ static void add_socket(const struct round *r, cJSON *document, cJSON *entry, con
     cJSON *endpoint = cJSON_CreateArray();
     json_append_str(endpoint, address);
     cJSON_AddItemToArray(endpoint, cJSON_CreateNumber(0));
+    cJSON_AddItemToArray(endpoint, json_dup(json_get(entry, "endpoint")->child));
     cJSON_AddItemToArray(endpoints, endpoint);
 }
 
@@ -36,7 +38,6 @@ static void add_policy(const struct round *r, cJSON *document, const cJSON *poli
     const cJSON *pods = json_get(json_get(document, "endpoints"), policy->string);
     cleanup_buf struct buf depends_on = {0};
     json_print(policy, &depends_on);
-    json_print(pods, &depends_on);
     if (identity)
         buf_adds(&depends_on,
                  json_str_or(json_get(json_get(document, "pairs"), identity), "version", ""));
@@ -44,13 +45,16 @@ static void add_policy(const struct round *r, cJSON *document, const cJSON *poli
         cleanup_free char *name = mem_printf("%s%s%s://%s", identity ? identity : "",
                                              identity ? " " : "", protocols[i][0], policy->string);
         cJSON *endpoints = cJSON_AddArrayToObject(secured, name);
-        if (!policy->child || !cJSON_IsArray(pods) || !pods->child)
+        if (!policy->child || !cJSON_IsArray(pods))
             continue;
-        cJSON *entry = cJSON_CreateObject();
-        json_set_str(entry, "backend", policy->string);
-        json_set_str(entry, "alpn", protocols[i][1]);
-        json_set_str(entry, "identity", identity);
-        add_socket(r, document, entry, buf_str(&depends_on), endpoints);
+        for (const cJSON *pod = pods->child; pod; pod = pod->next) {
+            cJSON *entry = cJSON_CreateObject();
+            json_set_str(entry, "backend", policy->string);
+            json_set_str(entry, "alpn", protocols[i][1]);
+            json_set_str(entry, "identity", identity);
+            json_set(entry, "endpoint", json_dup(pod));
+            add_socket(r, document, entry, buf_str(&depends_on), endpoints);
+        }
     }
 }
 
@@ -87,7 +91,6 @@ void controller_check_backend_tls(struct controller *c, struct ingress *i)
     }
 }
 
-/* Each pod has a socket, so that affinity, hashing and retries stay with nginx. */
 static void add_ingress_backend(const struct round *r, cJSON *document, const struct ingress *i,
                                 const char *backend, cJSON *secured)
 {

@@ -7,6 +7,7 @@
 #include "common/client/recorder.h"
 #include "common/trace/span_batch.h"
 #include "common/client/workqueue.h"
+#include "addons/ingress-controller/avoidance.h"
 #include "addons/ingress-controller/backends.h"
 #include "addons/ingress-controller/controller.h"
 #include "addons/ingress-controller/credentials.h"
@@ -28,6 +29,7 @@ struct controller {
     struct informer *ingresses, *classes, *services, *slices, *secrets;
     struct informer *config; /* the administrator's ConfigMap alone */
     struct backends *backends;
+    struct avoidance *avoidance;
     struct credentials *credentials;
     struct gateway_api *gateway;
     struct workqueue *queue;

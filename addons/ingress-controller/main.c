@@ -117,6 +117,8 @@ static bool run_controller(struct error **err)
             .update_status = update_status,
             .ns = ns,
             .identity = identity,
+            .node_name = getenv("NODE_NAME"),
+            .node_address = getenv("HOST_IP"),
             .nginx = nginx,
             .nginx_conf = nginx_conf,
             .run_dir = run_dir,

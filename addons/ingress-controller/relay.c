@@ -80,6 +80,8 @@ static void *relay_connections(void *arg)
             else
                 serve_listeners(r);
         }
+        if (atomic_exchange(&r->avoided_changed, false))
+            streams_leave_avoided(r);
         streams_sweep(r, false);
     }
     streams_sweep(r, true);
@@ -95,6 +97,7 @@ struct relay *relay_start(const char *run_dir, struct error **err)
     r->epoll = epoll_create1(EPOLL_CLOEXEC);
     r->listener_epoll = epoll_create1(EPOLL_CLOEXEC);
     r->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    pthread_mutex_init(&r->configure_lock, NULL);
     pthread_mutex_init(&r->lock, NULL);
     for (size_t i = 0; i < ARRAY_LEN(r->listeners); i++)
         r->listeners[i].fd = -1;
@@ -200,13 +203,17 @@ static void retire_backend_sockets(struct relay *r)
     }
 }
 
-bool relay_configure(struct relay *r, const cJSON *document, struct error **err)
+/* The caller holds configure_lock. Either argument may be part of the present document. */
+static bool replace_document(struct relay *r, const cJSON *document, const cJSON *avoided,
+                             struct error **err)
 {
     bool ok = true;
     const cJSON *entry;
+    cJSON *next = document ? json_dup(document) : cJSON_CreateObject();
+    json_map_set(next, "avoided", avoided ? json_dup(avoided) : cJSON_CreateObject());
     pthread_mutex_lock(&r->lock);
     cJSON *previous = r->document;
-    r->document = json_dup(document);
+    r->document = next;
     for (int i = 0; i < RELAY_PORTS; i++)
         ok = configure_port(r, RELAY_PORT_FIRST + i, ok ? err : NULL) && ok;
     cJSON_ArrayForEach (entry, json_get(document, "sockets"))
@@ -217,6 +224,23 @@ bool relay_configure(struct relay *r, const cJSON *document, struct error **err)
         ok = relay_udp_configure(r->udp, r->document, ok ? err : NULL) && ok;
     cJSON_Delete(previous);
     return ok;
+}
+
+bool relay_configure(struct relay *r, const cJSON *document, struct error **err)
+{
+    pthread_mutex_lock(&r->configure_lock);
+    bool ok = replace_document(r, document, json_get(r->document, "avoided"), err);
+    pthread_mutex_unlock(&r->configure_lock);
+    return ok;
+}
+
+void relay_avoid(struct relay *r, const cJSON *avoided)
+{
+    pthread_mutex_lock(&r->configure_lock);
+    replace_document(r, r->document, avoided, NULL); /* relay_configure() reports the ports */
+    pthread_mutex_unlock(&r->configure_lock);
+    atomic_store(&r->avoided_changed, true);
+    eventfd_write(r->wake, 1);
 }
 
 void relay_take_tls(struct relay *r, int listener, int listener6, bool proxied)
@@ -256,6 +280,7 @@ void relay_stop(struct relay *r, int64_t until_ms)
     close(r->epoll);
     close(r->wake);
     pthread_mutex_destroy(&r->lock);
+    pthread_mutex_destroy(&r->configure_lock);
     cJSON_Delete(r->document);
     free(r->run_dir);
     free(r);

@@ -21,8 +21,11 @@ struct relay *relay_start(const char *run_dir, struct error **err);
  *   "endpoints": {BACKEND: [["10.244.0.7", 8443], ...]}
  *   "pairs": {SECRET: {"certificate": PEM, "key": PEM}}
  *   "sockets": {PATH: {"backend": BACKEND, "alpn": "h2", "identity": SECRET}}, where nginx reaches
- * TLS backends. For an Ingress, a socket has its own "tls" and the "endpoint" to try first. */
+ * TLS backends. A socket has the "endpoint" to try first, and for an Ingress its own "tls". */
 bool relay_configure(struct relay *r, const cJSON *document, struct error **err);
+/* Applies the document of avoidance.h; any thread. UDP sessions and connections that are not
+ * established yet leave the lost nodes. */
+void relay_avoid(struct relay *r, const cJSON *avoided);
 /* Takes TLS connections from these listening sockets, too, which stay the caller's; the second may
  * be -1. proxied: each begins with the PROXY protocol. */
 void relay_take_tls(struct relay *r, int listener, int listener6, bool proxied);

@@ -1,6 +1,7 @@
 /* Shared by relay.c, which has the listeners and the thread, and relay_stream.c. */
 #pragma once
 #include <pthread.h>
+#include <stdatomic.h>
 #include "common/base/strmap.h"
 #include "addons/ingress-controller/relay.h"
 
@@ -33,8 +34,10 @@ struct relay {
     struct stream *over;    /* events of this round may still name them */
     size_t waiting;         /* streams with a deadline */
     unsigned turn;
-    int64_t paused_until_ms;                          /* 0 while listener_epoll is polled */
-    pthread_mutex_t lock;                             /* for what follows */
+    int64_t paused_until_ms; /* 0 while listener_epoll is polled */
+    atomic_bool avoided_changed;
+    pthread_mutex_t configure_lock; /* held while the document is replaced; taken before `lock` */
+    pthread_mutex_t lock;           /* for what follows */
     struct relay_listener listeners[RELAY_PORTS + 2]; /* the last two: the shared TLS port */
     struct strmap backend_listeners;                  /* by path */
     cJSON *document;
@@ -45,6 +48,8 @@ struct relay {
 void stream_open(struct relay *r, const struct relay_listener *l, int fd);
 struct side;
 void stream_handle_event(struct relay *r, struct side *side, uint32_t events);
+/* Moves the streams that are still connecting to an endpoint on a lost node. */
+void streams_leave_avoided(struct relay *r);
 /* Ends the streams that are past their deadline, or all, and frees those that have ended. A stream
  * whose connect has timed out tries its next endpoint instead. */
 void streams_sweep(struct relay *r, bool all);

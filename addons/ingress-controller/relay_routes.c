@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <netdb.h>
 #include <string.h>
+#include <sys/param.h>
 #include "common/base/mem.h"
 #include "common/ingress/annotation_values.h"
 #include "common/json/json.h"
@@ -36,14 +37,81 @@ const cJSON *relay_find_route(const cJSON *document, int port, const char *host)
     return cJSON_IsTrue(listener) ? listener : find_most_specific(listener, host);
 }
 
-cJSON *relay_target_of_endpoints(const cJSON *endpoints, unsigned turn)
+static int64_t rank_of(const cJSON *document, const cJSON *endpoint)
 {
-    cJSON *target = cJSON_CreateObject(), *chosen = cJSON_AddArrayToObject(target, "endpoints");
-    unsigned count = cJSON_IsArray(endpoints) ? (unsigned)cJSON_GetArraySize(endpoints) : 0;
+    const char *address = cJSON_GetStringValue(cJSON_GetArrayItem(endpoint, 0));
+    const cJSON *addresses = json_path(document, "avoided.addresses");
+    const cJSON *rank = address ? json_get(addresses, address) : NULL;
+    return rank ? json_number_int(rank) : RANK_USABLE;
+}
+
+static int64_t best_rank(const cJSON *document, const cJSON *endpoints)
+{
+    int64_t best = RANK_LOST;
+    const cJSON *endpoint;
+    cJSON_ArrayForEach (endpoint, endpoints)
+        if ((best = MIN(best, rank_of(document, endpoint))) == RANK_USABLE)
+            break;
+    return best;
+}
+
+static bool should_leave(const cJSON *document, const cJSON *endpoints, const cJSON *endpoint)
+{
+    return rank_of(document, endpoint) == RANK_LOST && best_rank(document, endpoints) < RANK_LOST;
+}
+
+/* The endpoints that a target was chosen from, as the document has them at present. */
+static const cJSON *source_of(const cJSON *document, const cJSON *target)
+{
+    const cJSON *list = json_get(json_get(document, json_str_or(target, "table", "")),
+                                 json_str_or(target, "key", ""));
+    return cJSON_IsArray(list) ? list : NULL;
+}
+
+/* `first` may be NULL. If it is among the best endpoints, it is tried first. */
+static void choose_endpoints(const cJSON *document, cJSON *target, unsigned turn,
+                             const cJSON *first)
+{
+    const cJSON *endpoints = source_of(document, target), *endpoint;
+    cleanup_free const cJSON **best =
+        mem_alloc(((size_t)cJSON_GetArraySize(endpoints) + 1) * sizeof(cJSON *));
+    int64_t rank = best_rank(document, endpoints);
+    unsigned count = 0;
+    cJSON_ArrayForEach (endpoint, endpoints) {
+        if (rank_of(document, endpoint) != rank)
+            continue;
+        if (first && json_equal(endpoint, first))
+            turn = count;
+        best[count++] = endpoint;
+    }
+    cJSON *chosen = cJSON_CreateArray();
     for (unsigned i = 0; i < count && i < TRIES_MAX; i++)
-        cJSON_AddItemToArray(chosen,
-                             json_dup(cJSON_GetArrayItem(endpoints, (int)((turn + i) % count))));
+        cJSON_AddItemToArray(chosen, json_dup(best[(turn + i) % count]));
+    json_map_set(target, "endpoints", chosen);
+}
+
+static cJSON *new_target(const char *table, const char *key)
+{
+    cJSON *target = cJSON_CreateObject();
+    json_set_str(target, "table", table);
+    json_set_str(target, "key", key);
     return target;
+}
+
+cJSON *relay_target_of_passthrough(const cJSON *document, const char *host, unsigned turn)
+{
+    cJSON *target = new_target("passthrough", host);
+    choose_endpoints(document, target, turn, NULL);
+    return target;
+}
+
+bool relay_retarget(const cJSON *document, cJSON *target, int index)
+{
+    const cJSON *endpoint = cJSON_GetArrayItem(json_get(target, "endpoints"), index);
+    if (!should_leave(document, source_of(document, target), endpoint))
+        return false;
+    choose_endpoints(document, target, (unsigned)random(), NULL);
+    return true;
 }
 
 /* `user`: the route or the socket, which may name a certificate for the backend. */
@@ -51,17 +119,11 @@ static cJSON *target_of_backend(const cJSON *document, const char *name, const c
                                 const cJSON *user)
 {
     const char *identity = policy ? json_str(user, "identity") : NULL;
-    const cJSON *pair = identity ? json_get(json_get(document, "pairs"), identity) : NULL,
-                *endpoints = json_get(json_get(document, "endpoints"), name), *endpoint;
+    const cJSON *pair = identity ? json_get(json_get(document, "pairs"), identity) : NULL;
     if ((policy && !policy->child) || (identity && !pair))
         return cJSON_CreateObject();
-    unsigned turn = (unsigned)random(), index = 0;
-    cJSON_ArrayForEach (endpoint, endpoints) {
-        if (json_equal(endpoint, json_get(user, "endpoint")))
-            turn = index;
-        index++;
-    }
-    cJSON *target = relay_target_of_endpoints(endpoints, turn);
+    cJSON *target = new_target("endpoints", name);
+    choose_endpoints(document, target, (unsigned)random(), json_get(user, "endpoint"));
     if (policy)
         json_set(target, "tls", json_dup(policy));
     if (pair)
@@ -128,10 +190,13 @@ bool relay_admits(const cJSON *document, const char *host, const struct address 
 bool relay_route_has_endpoint(const cJSON *document, const cJSON *route, const cJSON *endpoint)
 {
     const cJSON *backend, *other, *all = json_get(document, "endpoints");
-    cJSON_ArrayForEach (backend, json_get(route, "backends"))
-        cJSON_ArrayForEach (other, json_get(all, json_str_or(backend, "name", "")))
-            if (json_equal(other, endpoint) && json_int(backend, "weight", 0))
+    cJSON_ArrayForEach (backend, json_get(route, "backends")) {
+        const cJSON *endpoints = json_get(all, json_str_or(backend, "name", ""));
+        cJSON_ArrayForEach (other, endpoints)
+            if (json_equal(other, endpoint) && json_int(backend, "weight", 0) &&
+                !should_leave(document, endpoints, endpoint))
                 return true;
+    }
     return false;
 }
 

@@ -280,7 +280,7 @@ static cJSON *target_for_host(struct relay *r, const struct stream *s, const cha
     const cJSON *passthrough = is_shared ? find_passthrough(r, host) : NULL;
     const cJSON *route = relay_find_route(r->document, s->port, host);
     if (passthrough)
-        target = relay_target_of_endpoints(passthrough, ++r->turn);
+        target = relay_target_of_passthrough(r->document, passthrough->string, ++r->turn);
     else if (route ? !cJSON_IsTrue(route) : !is_shared)
         target = relay_target_of_route(r->document, route);
     if (target && !relay_admits(r->document, passthrough ? passthrough->string : NULL, client))
@@ -454,6 +454,22 @@ void stream_handle_event(struct relay *r, struct side *side, uint32_t events)
         update_stream(r, s);
     else
         end_stream(r, s);
+}
+
+void streams_leave_avoided(struct relay *r)
+{
+    for (struct stream *s = r->streams, *next; s; s = next) {
+        next = s->next;
+        if (s->server.fd < 0 || s->connected || !s->target)
+            continue;
+        pthread_mutex_lock(&r->lock);
+        bool has_moved = relay_retarget(r->document, s->target, s->tries - 1);
+        pthread_mutex_unlock(&r->lock);
+        if (has_moved) {
+            s->tries = 0;
+            try_next_endpoint(r, s);
+        }
+    }
 }
 
 void streams_sweep(struct relay *r, bool all)

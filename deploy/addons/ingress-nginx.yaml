@@ -196,6 +196,10 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: NODE_NAME # with HOST_IP, for asking this node's kube-proxy which nodes to avoid
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+            - name: HOST_IP
+              valueFrom: {fieldRef: {fieldPath: status.hostIP}}
           ports:
             - {name: http, containerPort: 8080}
             - {name: https, containerPort: 8443}

@@ -110,6 +110,7 @@ local function add_all(headers)
 end
 
 function answer.headers()
+    require("attempts").answered()
     local request = requests.get()
     if not request then
         return

@@ -1,5 +1,7 @@
 -- Which of a backend's endpoints a try goes to: in turns, leaving out for a moment those that have just failed, or by what binds the
 -- client to one.
+local attempts = require "attempts"
+local avoided = require "avoided"
 local backends = require "backends"
 local requests = require "requests"
 local ngx_balancer = require "ngx.balancer"
@@ -22,19 +24,25 @@ local function sweep(now)
     backends.sweep(function(backend) turns[backend] = nil end)
 end
 
+-- The endpoints to choose from, and their rank.
 local function endpoints(backend)
     if ngx.now() >= next_sweep then
         sweep(ngx.now())
     end
     if type(backend) == "string" and string.find(backend, "://", 1, true) then
-        return require("gateway").secured_endpoints(backend)
+        return avoided.best_of(require("gateway").secured_endpoints(backend))
     end
-    return backends.endpoints(backend)
+    return avoided.best_of(backends.endpoints(backend))
+end
+
+-- That of the backend's best endpoints; see avoided.lua.
+function balancer.rank(backend)
+    local list, rank = endpoints(backend)
+    return list and (list.external or #list > 0) and rank or math.huge
 end
 
 function balancer.has_endpoints(backend)
-    local list = endpoints(backend)
-    return list and (list.external or #list > 0)
+    return balancer.rank(backend) < math.huge
 end
 
 -- For proxy_pass: the upstream that asks the balancer, or the name of a Service that is outside of the cluster.
@@ -173,31 +181,40 @@ local function more_tries(settings)
     return tries and (tries == 0 and math.huge or tries - 1) or MORE_TRIES
 end
 
+local function begin_tries(ctx, more)
+    ctx.tried, ctx.began, ctx.tries_left = {}, ngx.now(), more + 1
+    ngx_balancer.set_more_tries(more)
+end
+
+local function note_try(ctx, source, endpoint, name, retry_until)
+    ctx.tried[name], ctx.last, ctx.tries_left = true, name, ctx.tries_left - 1
+    attempts.begin(endpoint, source, balancer.rank, ctx.tries_left > 0 and retry_until or 0)
+end
+
 function balancer.balance()
     local var, ctx = ngx.var, ngx.ctx
     local backend = var.ingress_backend
-    local list = endpoints(var.ingress_secured ~= "" and var.ingress_secured or backend)
+    local source = var.ingress_secured ~= "" and var.ingress_secured or backend
+    local list = endpoints(source)
     if not list or #list == 0 then
         return ngx.exit(ngx.ERROR)
     end
     local request = requests.get()
     local settings = request and request.settings or {}
+    local most = settings["proxy-next-upstream-timeout"] or 0
     if not ctx.tried then
-        ctx.tried, ctx.began = {}, ngx.now()
-        ngx_balancer.set_more_tries(math.min(more_tries(settings), #list - 1))
+        begin_tries(ctx, math.min(more_tries(settings), #list - 1))
     else
         -- Where an answer counts as a failure, too, it is one path's: the pod may serve all others.
         if ngx_balancer.get_last_failure() == "failed" and ctx.last and not string.find(settings["proxy-next-upstream"] or "", "http_") then
             failed[ctx.last] = ngx.now() + FAILED_SECONDS
         end
-        local most = settings["proxy-next-upstream-timeout"] or 0
         if most > 0 and ngx.now() - ctx.began > most then
             return ngx.exit(ngx.ERROR)
         end
     end
     local endpoint, name = choose(backend, list, ctx.tried, request)
-    ctx.tried[name] = true
-    ctx.last = name
+    note_try(ctx, source, endpoint, name, most > 0 and ctx.began + most or math.huge)
     if request then
         request.endpoint, request.backend = name, backend
     end
@@ -214,18 +231,33 @@ function balancer.balance()
     end
 end
 
--- One try at a backend that a subrequest is for.
-function balancer.balance_once(backend)
-    local list = endpoints(backend)
+local function balance_subrequest(backend, more)
+    local ctx, list = ngx.ctx, endpoints(backend)
     if not list or #list == 0 then
         return ngx.exit(ngx.ERROR)
     end
-    local endpoint = in_turns(backend, list, {})
+    if not ctx.tried then
+        begin_tries(ctx, math.min(more, #list - 1))
+    end
+    local endpoint, name = in_turns(backend, list, ctx.tried)
+    note_try(ctx, backend, endpoint, name, math.huge)
     local ok, err = ngx_balancer.set_current_peer(endpoint[1], endpoint[2])
     if not ok then
         ngx.log(ngx.ERR, "cannot ask ", backend, ": ", err)
         return ngx.exit(ngx.ERROR)
     end
+end
+
+-- nginx takes this subrequest for a GET, whatever auth-method says, and would repeat it.
+function balancer.balance_auth()
+    local method = ngx.var.ingress_auth_method
+    return balance_subrequest(ngx.var.ingress_auth_backend, (method == "GET" or method == "HEAD") and MORE_TRIES or 0)
+end
+
+-- A mirror gets one try. Its answer is not used, but the client's next request waits for it.
+function balancer.balance_mirror()
+    balance_subrequest(ngx.var.ingress_mirror, 0)
+    attempts.allow_giving_up()
 end
 
 return balancer

@@ -1,4 +1,5 @@
 -- Which of a path's backends a request goes to: that of its Ingress, or of a canary beside it.
+local avoided = require "avoided"
 local balancer = require "balancer"
 local canary = {}
 
@@ -39,6 +40,12 @@ local function by_weight(settings)
     return math.random(total) <= (settings["canary-weight"] or 0)
 end
 
+-- A canary whose nodes do not answer counts as one without endpoints, unless the Ingress' own backend is no better.
+local function can_serve(backend, main)
+    local rank = balancer.rank(backend)
+    return rank < avoided.LOST or (rank == avoided.LOST and balancer.rank(main) >= rank)
+end
+
 -- A client that affinity has bound to one of them stays there.
 function canary.choose(location, settings)
     if not location.canaries then
@@ -49,7 +56,7 @@ function canary.choose(location, settings)
         return location.backend
     end
     for _, other in ipairs(location.canaries) do
-        if balancer.has_endpoints(other.backend) then
+        if can_serve(other.backend, location.backend) then
             local wanted = asked_for(other.settings)
             if bound == balancer.digest(other.backend) or wanted or (wanted == nil and by_weight(other.settings)) then
                 return other.backend

@@ -26,7 +26,7 @@ local function build(document)
 end
 
 -- A backend with a BackendTLSPolicy is named SCHEME://BACKEND, after the Secret with the Gateway's certificate if there is one. Its
--- endpoint is a socket of the relay, which adds TLS.
+-- endpoints are sockets of the relay, which adds TLS.
 function gateway.secured_endpoints(name)
     return state.get("gateway", build).secured[name]
 end

@@ -22,7 +22,7 @@ function state.get(name, build)
 end
 
 local names = {["/configuration/routes"] = "routes", ["/configuration/backends"] = "backends",
-               ["/configuration/backend-changes"] = "backend-changes",
+               ["/configuration/backend-changes"] = "backend-changes", ["/configuration/avoided"] = "avoided",
                ["/configuration/certificates"] = "certificates", ["/configuration/gateway"] = "gateway"}
 
 -- Returns an error, or nil.

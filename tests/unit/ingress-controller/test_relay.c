@@ -404,6 +404,62 @@ START_TEST(a_udp_client_follows_the_endpoints)
 }
 END_TEST
 
+static void avoid(const char *address, enum endpoint_rank rank)
+{
+    cleanup_json cJSON *avoided = cJSON_CreateObject();
+    json_map_set(json_ensure_object(avoided, "addresses"), address, cJSON_CreateNumber(rank));
+    relay_avoid(relay, avoided);
+}
+
+static void configure_route(const char *protocol, const char *endpoints)
+{
+    cleanup_free char *text = mem_printf("endpoints: {b: %s}\n"
+                                         "streams: {'20000': {protocol: %s, listeners: {'': {'':\n"
+                                         "  {backends: [{name: b, weight: 1}]}}}}}",
+                                         endpoints, protocol);
+    cleanup_json cJSON *document = yaml_to_json(text, strlen(text), NULL);
+    ck_assert(relay_configure(relay, document, NULL));
+}
+
+START_TEST(a_udp_client_leaves_a_lost_node)
+{
+    cleanup_buf struct buf got = {0};
+    cleanup_close int front = udp_socket(20000, false), back = udp_socket(9000, true);
+    avoid("127.0.0.1", RANK_RECOVERING);
+    configure_route("UDP", "[[127.0.0.1, 9000], [127.0.0.2, 9001]]");
+    cleanup_close int far = socket(AF_INET, SOCK_DGRAM, 0);
+    struct sockaddr_in at = {
+        .sin_family = AF_INET, .sin_port = htons(9001), .sin_addr.s_addr = inet_addr("127.0.0.2")};
+    ck_assert_int_eq(bind(far, (struct sockaddr *)&at, sizeof at), 0);
+    say(front, "ping", 4);
+    hear(far, 4, &got);
+    avoid("127.0.0.2", RANK_LOST);
+    say(front, "pong", 4);
+    hear(back, 4, &got);
+    ck_assert_str_eq(buf_str(&got), "pong");
+}
+END_TEST
+
+/* The connection knows only of the silent endpoint, so its timeout could not lead to the other. */
+START_TEST(a_connection_attempt_leaves_a_lost_node)
+{
+    cleanup_close int listener = server("127.0.0.2:9001");
+    open_silent_port(9000);
+    configure_route("TCP", "[[127.0.0.1, 9000]]");
+    cleanup_close int front = client(20000);
+    while (system("ss -Htn state syn-sent dport = :9000 | grep -q .") != 0)
+        time_sleep_ms(10);
+    configure_route("TCP", "[[127.0.0.1, 9000], [127.0.0.2, 9001]]");
+    avoid("127.0.0.1", RANK_LOST);
+    cleanup_close int back = accepted(listener);
+    cleanup_buf struct buf got = {0};
+    avoid("127.0.0.2", RANK_LOST); /* an established connection stays */
+    say(front, "ping", 4);
+    hear(back, 4, &got);
+    ck_assert_str_eq(buf_str(&got), "ping");
+}
+END_TEST
+
 int main(void)
 {
     if (geteuid() != 0) {
@@ -417,6 +473,8 @@ int main(void)
     tcase_add_test(t, a_gateways_port);
     tcase_add_test(t, tls_of_applications);
     tcase_add_test(t, the_next_endpoint_is_tried_after_a_timeout);
+    tcase_add_test(t, a_connection_attempt_leaves_a_lost_node);
+    tcase_add_test(t, a_udp_client_leaves_a_lost_node);
     tcase_add_test(t, behind_a_load_balancer);
     tcase_add_test(t, accepting_pauses_without_descriptors);
     tcase_add_test(t, much_at_a_time);
