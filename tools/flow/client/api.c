@@ -75,6 +75,8 @@ bool api_read(struct api *api, const struct api_call *call, struct buf *body, st
     struct error *failure = NULL;
     bool ok = api->replayed ? recording_answer(api->replayed, request.data, body, &failure)
                             : api_stream(api, call, collect, body, &failure);
+    if (call->is_optional && api->replayed && error_is(failure, NOT_RECORDED))
+        api->replayed->misses--;
     if (api->recorded)
         recording_add(api->recorded, request.data, body, failure);
     if (!ok)

@@ -16,6 +16,7 @@ struct api_call {
     /* Such calls share no connection with others. Made one after another, they reach the same
      * apiserver behind a load balancer for as long as their connection lasts. */
     bool sticky;
+    bool is_optional; /* a saved file that lacks the answer is not incomplete */
 };
 
 struct session *session_open(const struct kubeconfig_flags *flags, int timeout_ms,

@@ -189,9 +189,11 @@ void check_ingress_tls(struct inquiry *inquiry, const cJSON *ingress);
 void add_candidates(struct inquiry *inquiry, cJSON *finding, const cJSON *user, const char *kind,
                     const char *name);
 
-/* --- deletion.c, nodes.c --- */
+/* --- deletion.c, nodes.c, avoided_nodes.c --- */
 void examine_deletion(struct inquiry *inquiry, const cJSON *object);
 void examine_node(struct inquiry *inquiry, const cJSON *node);
+/* Reports a hint if the last word of a kube-proxy is that it avoids the node, which may be NULL. */
+void check_avoidance(struct inquiry *inquiry, const cJSON *node);
 void examine_budget(struct inquiry *inquiry, const cJSON *budget);
 /* Reports if somebody wants to evict the pod, and a PodDisruptionBudget forbids that. */
 bool check_eviction(struct inquiry *inquiry, const cJSON *pod);

@@ -116,6 +116,14 @@ const cJSON *inquiry_read(struct inquiry *inquiry, const char *path)
                      NULL);
 }
 
+const cJSON *inquiry_read_optional(struct inquiry *inquiry, const char *path)
+{
+    return read_once(
+        inquiry,
+        &(struct api_call){.path = path, .timeout_ms = COLLECTOR_TIMEOUT_MS, .is_optional = true},
+        NULL);
+}
+
 bool is_secret(const struct kind *kind)
 {
     return !*kind->group && same_text(kind->resource, "secrets");

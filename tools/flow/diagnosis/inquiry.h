@@ -71,6 +71,9 @@ bool is_secret(const struct kind *kind);
 
 /* --- reading. Each path is read once. NULL means that it is missing or cannot be read. --- */
 const cJSON *inquiry_read(struct inquiry *inquiry, const char *path);
+/* For what only adds a hint: if the user may not read it or a saved file lacks it, nothing is said.
+ */
+const cJSON *inquiry_read_optional(struct inquiry *inquiry, const char *path);
 /* type: as kubectl takes it, such as "deployments.apps". *missing is set if the object is known
  * not to exist; missing may be NULL. */
 const cJSON *inquiry_get(struct inquiry *inquiry, const char *type, const char *namespace,

@@ -149,6 +149,7 @@ static void examine_drain(struct inquiry *inquiry, const cJSON *node)
 void examine_node(struct inquiry *inquiry, const cJSON *node)
 {
     const char *name = name_of(node);
+    check_avoidance(inquiry, node);
     if (check_component(inquiry, node, (struct duty){"kubelet", name, SAY("action/report-status")}))
         return;
     const cJSON *condition;

@@ -17,6 +17,7 @@ bool check_node_of_pod(struct inquiry *inquiry, const cJSON *pod)
                      cJSON_CreateNull());
         return true;
     }
+    check_avoidance(inquiry, node);
     const struct phrase *action = is_being_deleted(pod)               ? SAY("action/stop")
                                   : json_str(pod, "status.startTime") ? SAY("action/look-after")
                                                                       : SAY("action/start");

@@ -78,6 +78,11 @@ const struct message messages_for_cluster[] = {
      "Node {node} is cordoned and gets no new pods; `kubectl uncordon {node}` ends that.", NULL},
     {"action/report-status", "report its status", NULL},
     {"node-not-ready", "is not ready.", NULL},
+    {"node-avoided",
+     "seems to be avoided: {age} ago, kube-proxy on {observer} stopped sending new connections to "
+     "its pods, and it has not reported since that it uses them again.",
+     "Check that {node} is running and connected. `skiff status` on {observer} shows whether it is "
+     "still avoided."},
     {"node-pressure", "reports {type}.", NULL},
     {"action/keep-services-rules", "keep its Services' rules up to date", NULL},
     {"webhook-down", "cannot {action}: the API server's call to an admission webhook fails.", NULL},
