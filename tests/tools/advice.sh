@@ -15,13 +15,15 @@ cured() {
     recovers "and then it finds nothing wrong on ${healthy:-$1}" on_clock "${healthy:-$1}" skiff status
 }
 
-# The agent reports the effects of other problems for a while, so its lines count only if they are expected.
+# The agent reports the effects of other problems for a while, so its lines count only if they are expected. The same holds for
+# avoided nodes, which come with every problem that silences a machine.
 reports() {
     local found
     fails_with 'problems? found' on_clock "$1" skiff status >"$MACHINES/status"
     cat "$MACHINES/status"
     found=$(sed -n 's/^PROBLEM .* \[\([a-z-]*\)\]$/\1/p' "$MACHINES/status" | sort -u)
     [[ $2 == *agent-task-failed* ]] || found=$(grep -vx agent-task-failed <<<"$found")
+    [[ $2 == *node-avoided* ]] || found=$(grep -vx node-avoided <<<"$found")
     expect "the problems" "$(sorted <<<"${2//,/ }")" "$(sorted <<<"$found")"
 }
 

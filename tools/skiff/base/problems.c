@@ -112,6 +112,9 @@ const struct problem problem_table[PROBLEM_COUNT] = {
         "kube-proxy cannot program this machine's {1} ({2}), and keeps trying; stop any program "
         "that changes or owns its tables, which `nft list ruleset` shows, and check that the "
         "kernel's modules can be loaded", .is_cause = true, .component = "kube-proxy"},
+    [PROBLEM_NODE_AVOIDED] = {"node-avoided", "traffic", .text =
+        "this machine avoids {1} ({2}) since {3}, because {4}; start or restart that machine, or "
+        "check its network. Its pods get traffic again when it answers"},
 
     [PROBLEM_API_UNRESPONSIVE] = {"api-unresponsive", "API", .text =
         "{1}", .is_cause = true, .component = "apiserver"},

@@ -21,6 +21,8 @@ void status_check_protection(struct report *report);
 
 /* proxy_check.c */
 void status_check_proxy(struct report *report);
+/* Needs no API, and so is not skipped after a cause. */
+void status_check_avoided_nodes(struct report *report);
 
 /* cluster_checks.c */
 void status_check_store(struct report *report);
