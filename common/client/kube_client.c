@@ -85,8 +85,8 @@ struct kube_client *kube_client_new(const struct kube_client_config *config, str
     c->watches = http2_client_new(c->tls);
     c->gate = write_gate_new();
     bool has_file = config->servers_file && *config->servers_file;
-    /* Behind a Service or a load balancer, a new connection leads to an apiserver that works. */
-    if (!has_file && !kube_server_is_local(k->server))
+    /* Behind a Service or a load balancer, only the watches' own connection shows that their apiserver is dead. */
+    if (!kube_server_is_local(k->server))
         http2_client_use_pings(c->watches);
     c->servers = kube_servers_new(&(struct kube_servers_options){.first_url = k->server,
                                                                  .file = has_file ? config->servers_file : NULL,
