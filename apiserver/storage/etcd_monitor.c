@@ -1,5 +1,6 @@
-/* Each member has a thread that asks for its status, so that a dead one delays no news of the
- * others. Only what a member says counts as evidence: silence may be a slow store. */
+/* Finds out who leads the store, or that nobody does. Each member has a thread that asks for its
+ * status, so that a dead one delays no news of the others. Only what a member says counts as
+ * evidence: silence may be a slow store. */
 #include "apiserver/storage/etcd_monitor.h"
 #include <sys/eventfd.h>
 #include "apiserver/storage/etcd_client_internal.h"

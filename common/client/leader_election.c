@@ -1,7 +1,6 @@
 /* One thread tries to acquire the Lease, then renews it until it is stopped, another holder appears
  * or the renew deadline passes; it never campaigns a second time. Updates carry the resourceVersion
  * last seen, so only one of two candidates wins.
- *
  * An adaptive lease can be shorter than the renew deadline. Its holder then outlives it, but writes
  * nothing (write_gate.h) until a renewal has shown that nobody took over.
  * https://kubernetes.io/docs/concepts/architecture/leases/#leader-election */

@@ -36,7 +36,7 @@ struct http_request {
      * and headers are there. on_body: takes the place of response.body. */
     bool (*on_head)(void *userdata, const struct http_response *r);
     bool (*on_body)(void *userdata, const char *bytes, size_t len);
-    /* Asked when the connection is ready, just before the first byte is sent; false ends the request. */
+    /* Called just before the first byte is sent; false ends the request. */
     bool (*may_send)(void *userdata);
     void *userdata;
 };

@@ -37,7 +37,8 @@ leases() { api_get "$LEASES" "[.items[].spec | $1] | join(\" \")"; }
 holders() { leases '.holderIdentity | split("_")[0]'; }
 post() { api_status "$1" -H 'Content-Type: application/json' -d "$2" "${@:3}"; } # path, JSON, curl's arguments
 create_replica_set() {
-    post /apis/apps/v1/namespaces/default/replicasets '{"metadata": {"name": "'"$1"'"}, "spec": {"selector": {"matchLabels": {"a": "'"$1"'"}},
+    post /apis/apps/v1/namespaces/default/replicasets '{"metadata": {"name": "'"$1"'"},
+        "spec": {"selector": {"matchLabels": {"a": "'"$1"'"}},
         "template": {"metadata": {"labels": {"a": "'"$1"'"}}, "spec": {"containers": [{"name": "a", "image": "a"}]}}}}'
 }
 # There is no node, so the scheduler's verdict on the pod shows that both programs work.
