@@ -33,6 +33,7 @@ static char *kubeconfig, *node_name, *healthz_address, *metrics_address, *api_se
 static char *cluster_cidr, *service_cidr, *detect_local_mode, *bridge_interface, *interface_prefix,
     *node_port_addresses, *bind_address;
 static char *backend, *cni_conf_dir, *config_file, *offline_dir, *only, *mode;
+static char *floating_address;
 static int argument_count;
 static char **arguments;
 static bool cleanup, init_only, behind_nat, avoid_silent_nodes;
@@ -49,6 +50,8 @@ static const struct flag flags[] = {
     {"config", FLAG_STRING, &config_file,
      "KubeProxyConfiguration file; flags take precedence. With it, --configure-routes and "
      "--network-policy default to false, since such a cluster has a network plugin"},
+    {"floating-address", FLAG_STRING, &floating_address,
+     "An address that moves between the control planes; Services cannot take the cluster's ports there"},
     {"kubeconfig", FLAG_STRING, &kubeconfig, "Kubeconfig file for connecting to the API server"},
     {"offline-dir", FLAG_STRING, &offline_dir,
      "Directory in which to save API objects, for use while the API is unreachable; needs a kubelet with --offline-restart"},
@@ -246,6 +249,7 @@ static bool run_proxy(struct error **err)
         .node_port_addresses = only_primary ? "primary" : node_port_addresses,
         .bind_address = bind_address,
         .backend = backend,
+        .floating_address = floating_address,
         .masquerade_bit = masquerade_bit,
         .masquerade_all = masquerade_all,
         .localhost_node_ports = localhost_node_ports && followed == PROXY_MODE_IPTABLES,

@@ -139,6 +139,10 @@ bool settings_check(const struct settings *s, struct error **err)
         error_setf(err, "--bind-address: \"%s\" is not an IP address", s->bind_address);
         return false;
     }
+    if (s->floating_address && *s->floating_address && !address_parse(s->floating_address, &ip)) {
+        error_setf(err, "--floating-address: \"%s\" is not an IP address", s->floating_address);
+        return false;
+    }
     return check_backend(s, err) && check_ranges("cluster-cidr", s->cluster_cidr, err) &&
            check_ranges("service-cluster-ip-range", s->service_cidr, err) &&
            check_detection(s, err) && check_node_port_addresses(s->node_port_addresses, err);

@@ -20,6 +20,7 @@ struct settings {
     const char *node_port_addresses; /* ranges, or "primary"; "": all addresses of the node */
     const char *bind_address;        /* the node's primary address where its Node tells another */
     const char *backend;             /* --pod-network-backend; NULL is "auto" */
+    const char *floating_address;    /* moves between the control planes; may be NULL */
     enum proxy_mode mode;
     int64_t masquerade_bit;
     kernel_option_set missing_options;

@@ -9,6 +9,7 @@
 #include "common/base/buf.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/linux/floating_label.h"
 
 /* Flags of a route: RTF_UP, RTF_REJECT (linux/route.h does not go together with net/if.h). */
 enum { ROUTE_UP = 0x1, ROUTE_REJECT = 0x200 };
@@ -101,7 +102,7 @@ static bool leads_to_other_machines(const struct ifaddrs *interface)
     for (size_t i = 0; i < ARRAY_LEN(for_guests); i++)
         if (text_after(interface->ifa_name, for_guests[i]))
             return false;
-    return !(interface->ifa_flags & IFF_LOOPBACK);
+    return !(interface->ifa_flags & IFF_LOOPBACK) && !floating_label_matches(interface->ifa_name);
 }
 
 /* interface NULL: any that leads to other machines. */

@@ -6,6 +6,7 @@
 #include <linux/rtnetlink.h>
 #include <net/if.h>
 #include "common/base/mem.h"
+#include "common/linux/floating_label.h"
 #include "common/linux/netlink.h"
 #include "kube-proxy/pod-network/vxlan.h"
 
@@ -113,7 +114,7 @@ static void note_event(const struct nlmsghdr *h, struct kernel_changes *changes)
         changes->network |= removes_tunnel_peer(h);
     else if (is_about_port(h))
         changes->ports |= is_port_down(h);
-    else
+    else if (!floating_label_is_renewal(h))
         changes->network = true;
 }
 

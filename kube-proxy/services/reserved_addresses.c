@@ -83,6 +83,7 @@ bool reserved_addresses_update(struct reserved_addresses *reserved, const struct
             reserve_text(&entries, json_str(address, "address"), 0, FRONTEND_LOAD_BALANCER);
     }
     reserve_apiservers(&entries, apiservers);
+    reserve_text(&entries, settings->floating_address, 0, FRONTEND_LOAD_BALANCER);
     reserve_api_url(&entries, api_url);
     reserve_own_addresses(&entries);
     bool changed = entries.count != reserved->entries.count;
