@@ -38,7 +38,7 @@ create_subnets() {
 build_base_root() {
     local names
     read -ra names < <(dpkg-deb --field "$PACKAGE" Depends | sed 's/([^)]*)//g; s/|[^,]*//g; s/,/ /g')
-    deploy/hosts/host-rootfs "$MACHINES/base" "${names[@]}" systemd dbus busybox-static curl iproute2 iptables nftables procps "$@"
+    deploy/hosts/host-rootfs "$MACHINES/base" "${names[@]}" systemd dbus busybox-static curl iproute2 iptables keepalived nftables procps "$@"
 }
 
 . tests/tools/shared-machine-files.sh

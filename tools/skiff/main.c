@@ -57,7 +57,7 @@ static const struct command_group groups[] = {
               PRINTS("completion", "[bash | zsh | fish]", "Print a shell's completion script", 1,
                      COMPLETION_SHELLS),
               PRINTS("man", "", "Print the source of the man page", 0, NULL), &command_run,
-              &command_agent, &command_kubeadm)},
+              &command_agent, &command_floating_address, &command_kubeadm)},
     {0},
 };
 

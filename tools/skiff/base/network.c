@@ -11,6 +11,7 @@
 #include <sys/ioctl.h>
 #include "common/base/address.h"
 #include "common/http/connection.h"
+#include "common/linux/floating_label.h"
 #include "common/linux/host_address.h"
 #include "common/base/mem.h"
 #include "common/base/names.h"
@@ -60,10 +61,13 @@ bool network_addresses_changed(int watch)
     struct {
         struct nlmsghdr header;
         struct ifaddrmsg address;
-    } event; /* each has a datagram of its own, whose rest is dropped */
+        char attributes[1024];
+    } event; /* each has a datagram of its own */
     bool changed = false;
-    while (recv(watch, &event, sizeof event, 0) == sizeof event)
-        changed |= event.address.ifa_scope != RT_SCOPE_LINK;
+    while (recv(watch, &event, sizeof event, 0) > 0)
+        changed |=
+            event.header.nlmsg_len > sizeof event ||
+            (event.address.ifa_scope != RT_SCOPE_LINK && !floating_label_is_renewal(&event.header));
     return changed || errno == ENOBUFS;
 }
 

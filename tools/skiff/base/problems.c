@@ -181,6 +181,13 @@ const struct problem problem_table[PROBLEM_COUNT] = {
         "of both machines' interfaces to what the network between them carries, and reboot them"},
     [PROBLEM_FIREWALL_RULES] = {"firewall-rules", "firewall", .text = "{1}"},
 
+    [PROBLEM_FLOATING_ADDRESS_SILENT] = {"floating-address-silent", "floating IP", .text =
+        "the API does not answer at {1} ({2}); check that no other machine uses that address, and "
+        "that keepalived is installed", .component = "floating-address"},
+    [PROBLEM_FLOATING_ADDRESS_CONFLICT] = {"floating-address-conflict", "floating IP", .text =
+        "{1} is held both here and by the machine with the MAC address {2}; if that is a control "
+        "plane, allow VRRP (IP protocol 112) to {3} in all firewalls between them"},
+
     [PROBLEM_SETTING_HARMFUL] = {"setting-harmful", "settings", .text =
         "{1}; correct that and run `skiff upgrade`"},
     [PROBLEM_CONTROLLERS_INACTIVE] = {"controllers-inactive", "controllers", .text =

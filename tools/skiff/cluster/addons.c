@@ -17,6 +17,7 @@
 #include "tools/skiff/cluster/manifests.h"
 #include "tools/skiff/cluster/offline_dns.h"
 #include "tools/skiff/cluster/offline_ingress.h"
+#include "tools/skiff/machine/floating_address.h"
 #include "tools/skiff/node/images.h"
 #include "tools/skiff/pki/kubeconfig.h"
 #include "tools/skiff/cluster/ownership.h"
@@ -60,8 +61,12 @@ static void adapt_dns(const struct machine *machine, cJSON *object)
 
 static void adapt_ingress(const struct machine *machine, cJSON *object)
 {
-    if (is_kind(object, "Service"))
-        json_set_str(object, "spec.type", settings_text(machine->settings, "ingress.serviceType"));
+    if (!is_kind(object, "Service"))
+        return;
+    const char *type = settings_text(machine->settings, "ingress.serviceType");
+    json_set_str(object, "spec.type", type);
+    if (*floating_address(machine) && !same_text(type, "NodePort"))
+        json_append_str(json_ensure_array(object, "spec.externalIPs"), floating_address(machine));
 }
 
 static cJSON *add_variable(cJSON *container, const char *name)
@@ -207,11 +212,11 @@ static char *server_to_publish(const struct machine *machine, const char *publis
     int port;
     cleanup_free char *host = published ? network_split_port(published, &port) : NULL;
     /* Control planes must not take turns in publishing their own addresses. */
-    if (host && (!is_ip(host, 0) || json_has_str(addresses, host) ||
-                 *settings_text(machine->settings, "controlPlaneEndpoint")))
+    if (host &&
+        (!is_ip(host, 0) || json_has_str(addresses, host) || *machine_shared_endpoint(machine)))
         return mem_strdup(published);
     /* The others would not recognize a public address as that of a control plane. */
-    cleanup_free char *endpoint = *settings_text(machine->settings, "controlPlaneEndpoint")
+    cleanup_free char *endpoint = *machine_shared_endpoint(machine)
                                       ? machine_api_endpoint(machine)
                                       : address_join(machine_address(machine), API_PORT);
     return mem_printf("https://%s", endpoint);

@@ -123,11 +123,15 @@ bool api_refuses(const struct machine *machine, const char *kubeconfig)
     return !version && failure->code == 401;
 }
 
+struct tls_client *api_new_tls_client(void)
+{
+    return tls_client_new(CA_FILE, APISERVER_PAIR ".crt", APISERVER_PAIR ".key", false);
+}
+
 static bool get_page(const char *server, const char *path, struct http_response *response,
                      struct error **err)
 {
-    struct tls_client *tls =
-        tls_client_new(CA_FILE, APISERVER_PAIR ".crt", APISERVER_PAIR ".key", false);
+    struct tls_client *tls = api_new_tls_client();
     struct http_client *http = http_client_new(tls, 0, 0);
     cleanup_free char *url = mem_printf("%s%s", server, path);
     struct http_request request = {
@@ -160,6 +164,13 @@ bool api_is_ready(const char *server, struct error **err)
     failed = failed ? failed + strlen("[-]") : buf_str(&response.body);
     error_setf(err, "the apiserver is not ready: %.*s", (int)strcspn(failed, "\n"), failed);
     return false;
+}
+
+bool api_answers_at(const char *host, struct error **err)
+{
+    cleanup_free char *server = url_of_host(host);
+    cleanup_http_response struct http_response response = {0};
+    return get_page(server, "/version", &response, err);
 }
 
 cJSON *api_server_addresses(struct kube_client *client, struct error **err)

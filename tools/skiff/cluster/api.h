@@ -32,6 +32,10 @@ cJSON *api_request_retrying(struct kube_client *client, const char *method, cons
     __attribute__((format(printf, 5, 6)));
 /* Whether the apiserver at this URL answers /readyz with "ok". For control planes only. */
 bool api_is_ready(const char *server, struct error **err);
+/* Whether an apiserver of this cluster answers there, if only with an error. The same applies. */
+bool api_answers_at(const char *host, struct error **err);
+/* The credentials of these two, for tls_client_free(). */
+struct tls_client *api_new_tls_client(void);
 /* The addresses of all apiservers, as a new array. */
 cJSON *api_server_addresses(struct kube_client *client, struct error **err);
 

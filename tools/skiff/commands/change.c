@@ -22,6 +22,7 @@
 #include "tools/skiff/commands/restart.h"
 #include "tools/skiff/effects/effects.h"
 #include "tools/skiff/machine/address.h"
+#include "tools/skiff/machine/floating_address.h"
 #include "tools/skiff/machine/programs.h"
 #include "tools/skiff/machine/revision.h"
 #include "tools/skiff/node/image_transfer.h"
@@ -185,6 +186,9 @@ static bool start_revision(struct change *change, const cJSON *revision, struct 
     bool are_stopped =
         steps_run(STEPS(&step_stop_pods), &change->machine, &(struct invocation){0}, err);
     change->machine.timeout_ms = timeout_ms;
+    /* Nor may they know this service. */
+    if (are_stopped && !floating_address_runs_on(&change->machine))
+        are_stopped = services_stop(&change->machine, FLOATING_COMPONENT, err);
     return are_stopped && hand_over(change, root, revision, err);
 }
 

@@ -79,4 +79,4 @@ bool invocation_confirm(const struct invocation *invocation, const char *questio
 extern const struct command command_init, command_join, command_token, command_kubeconfig,
     command_status, command_backup, command_restore, command_recover, command_upgrade,
     command_certs, command_leave, command_reset, command_rollback, command_run, command_agent,
-    command_kubeadm, command_revoke, command_rotate_key;
+    command_kubeadm, command_revoke, command_rotate_key, command_floating_address;

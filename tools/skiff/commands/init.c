@@ -115,7 +115,8 @@ static bool run(const struct invocation *invocation, struct error **err)
                          &step_install_services, &step_begin_runtime, &step_start_control_plane,
                          &step_apply_bootstrap_objects, &step_start_containerd, &step_start_node,
                          &step_import_addon_images, &step_apply_addons, &step_wait_for_node,
-                         &step_finish, &step_test_api_path, &step_wait_for_addons),
+                         &step_wait_for_floating_address, &step_finish, &step_test_api_path,
+                         &step_wait_for_addons),
                    &machine, invocation, err))
         return false;
     if (is_repeated && json_bool(machine.state, "complete", false) &&
@@ -157,6 +158,8 @@ const struct command command_init = {
              "networking.dnsDomain"},
             {"control-plane-endpoint", "HOST", "A load balancer or DNS name in front of the API",
              "controlPlaneEndpoint"},
+            {"floating-address", "IP", "An unused address of the LAN, for the API and the Ingress",
+             "floatingAddress"},
             {"apiserver-advertise-address", "IP", "kubeadm's name for --address",
              "localAPIEndpoint.advertiseAddress"},
             {"apiserver-cert-extra-sans", "NAMES", "More names for the API's certificate",

@@ -54,7 +54,8 @@ bool restart_outdated(struct machine *machine, bool dry_run, struct error **err)
                    machine, &invocation, err))
         return false;
     if (steps_run(STEPS(&step_start_control_plane, &step_request_certificates,
-                        &step_apply_bootstrap_objects, &step_apply_addons),
+                        &step_wait_for_floating_address, &step_apply_bootstrap_objects,
+                        &step_apply_addons),
                   machine, &invocation, err)) {
         if (!dry_run)
             runtime_classes_sync(machine, NULL); /* the agent retries, and reports a failure */

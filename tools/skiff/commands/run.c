@@ -47,7 +47,8 @@ const struct command command_run = {
                    "that are given. The services use this command.",
     .examples = "sudo systemctl stop skiff-kubelet && sudo skiff run kubelet",
     .subcommands =
-        "etcd-lite apiserver controller-manager scheduler flow containerd kubelet kube-proxy agent",
+        "etcd-lite apiserver controller-manager scheduler flow containerd kubelet kube-proxy "
+        "floating-address agent",
     .arguments_min = 1,
     .arguments_max = -1,
     .run = run,

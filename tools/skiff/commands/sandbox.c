@@ -62,7 +62,8 @@ static const struct {
     {"recover",
      "`skiff host-replace NAME` replaces a lost host, and `skiff restore FILE` restores a snapshot."},
     {"rotate-key", "The sandbox does not encrypt Secrets, so it has no key to replace."},
-    {"run,agent", "The hosts run their own components; `skiff host NAME` opens a shell on one."},
+    {"run,agent,floating-address",
+     "The hosts run their own components; `skiff host NAME` opens a shell on one."},
 };
 
 static bool works_on_a_host(const struct invocation *invocation)

@@ -10,12 +10,25 @@
 
 /* Causes come before their effects, which are then skipped. */
 static void (*const checks[])(struct report *) = {
-    status_check_setup,      status_check_address,       status_check_certificates,
-    status_check_store,      status_check_mounts,        status_check_runtime_database,
-    status_check_services,   status_check_changes,       status_check_runtime,
-    status_check_proxy,      status_check_avoided_nodes, status_check_cluster,
-    status_check_settings,   status_check_effects,       status_check_backups,
-    status_check_disk_space, status_check_firewall,      status_check_agent,
+    status_check_setup,
+    status_check_address,
+    status_check_certificates,
+    status_check_store,
+    status_check_mounts,
+    status_check_runtime_database,
+    status_check_services,
+    status_check_changes,
+    status_check_runtime,
+    status_check_proxy,
+    status_check_avoided_nodes,
+    status_check_cluster,
+    status_check_floating_address,
+    status_check_settings,
+    status_check_effects,
+    status_check_backups,
+    status_check_disk_space,
+    status_check_firewall,
+    status_check_agent,
     status_check_protection,
 };
 

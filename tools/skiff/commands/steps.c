@@ -7,6 +7,7 @@
 #include "tools/skiff/base/network.h"
 #include "tools/skiff/cluster/addons.h"
 #include "tools/skiff/cluster/reachability.h"
+#include "tools/skiff/machine/floating_address.h"
 #include "tools/skiff/machine/programs.h"
 #include "tools/skiff/machine/revision.h"
 #include "tools/skiff/node/cni_plugins.h"
@@ -267,7 +268,8 @@ const struct step step_start_runtime = {"Start containerd and import the images"
 
 static bool start_node(struct machine *machine, struct error **err)
 {
-    return services_start_both(machine, "kube-proxy", "kubelet", err);
+    return services_start(machine, FLOATING_COMPONENT, err) &&
+           services_start_both(machine, "kube-proxy", "kubelet", err);
 }
 const struct step step_start_node = {"Start the node's services", start_node, NULL};
 
@@ -298,6 +300,31 @@ static bool wait_for_node(struct machine *machine, struct error **err)
 }
 const struct step step_wait_for_node = {"Wait until the node is ready", wait_for_node,
                                         machine_runs_pods};
+
+static bool floating_address_answers(void *machine, struct error **err)
+{
+    if (api_answers_at(floating_address(machine), err))
+        return true;
+    cleanup_free char *log = services_log_hint(machine, FLOATING_COMPONENT);
+    error_wrap(err, "the API does not answer at the floating address; see `%s`", log);
+    return false;
+}
+
+/* An address that the machine has been running with must not hold up other changes. */
+static bool floating_address_is_new(const struct machine *machine)
+{
+    const cJSON *applied = json_path(machine->state, "applied.settings");
+    return floating_address_runs_on(machine) &&
+           (!json_bool(machine->state, "complete", false) ||
+            settings_differ(applied, machine->settings, settings_find("floatingAddress")));
+}
+
+static bool wait_for_floating_address(struct machine *machine, struct error **err)
+{
+    return wait_until(machine_timeout_ms(machine), floating_address_answers, machine, err);
+}
+const struct step step_wait_for_floating_address = {
+    "Wait for the floating address", wait_for_floating_address, floating_address_is_new};
 
 static bool try_addons(void *machine, struct error **err)
 {

@@ -10,7 +10,7 @@ bool steps_run(const struct step *const *steps, struct machine *machine,
 
 extern const struct step step_sign_certificates, step_stop_pods, step_install_services,
     step_start_control_plane, step_apply_bootstrap_objects, step_start_runtime, step_start_node,
-    step_wait_for_node, step_apply_addons, step_finish;
+    step_wait_for_node, step_wait_for_floating_address, step_apply_addons, step_finish;
 /* For `init` and `join`, in place of step_start_runtime. On a new machine, the first of them makes
  * the other two run in the background. */
 extern const struct step step_begin_runtime, step_start_containerd, step_import_addon_images;

@@ -152,10 +152,16 @@ char *machine_node_addresses(const struct machine *machine)
     return other ? mem_printf("%s,%s", address, other) : mem_strdup(address);
 }
 
+const char *machine_shared_endpoint(const struct machine *machine)
+{
+    const char *given = settings_text(machine->settings, "controlPlaneEndpoint");
+    return *given ? given : settings_text(machine->settings, "floatingAddress");
+}
+
 char *machine_api_endpoint(const struct machine *machine)
 {
     int port = API_PORT;
-    const char *given = settings_text(machine->settings, "controlPlaneEndpoint");
+    const char *given = machine_shared_endpoint(machine);
     cleanup_free char *host = *given ? network_split_port(given, &port) : NULL;
     const char *forwarded = settings_text(machine->settings, "localAPIEndpoint.publicAddress");
     return address_join(host ? host : *forwarded ? forwarded : machine_address(machine), port);

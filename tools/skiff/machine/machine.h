@@ -53,6 +53,8 @@ const char *machine_name(const struct machine *machine);
 const char *machine_address(const struct machine *machine);
 /* The node's address and, in a dual-stack cluster, that of the other family. The caller frees. */
 char *machine_node_addresses(const struct machine *machine);
+/* controlPlaneEndpoint, or else floatingAddress; "" if neither is set. */
+const char *machine_shared_endpoint(const struct machine *machine);
 /* "HOST:PORT" at which other machines reach the API. The caller frees it. */
 char *machine_api_endpoint(const struct machine *machine);
 /* The address at this offset in the primary Service range. The caller frees it. */

@@ -42,6 +42,7 @@
 #define CNI_PLUGINS_DIR RUN_DIR "/cni"
 #define FLOW_DIR        RUN_DIR "/flow"
 #define FLOW_SOCKET     FLOW_DIR "/collector.sock"
+#define FLOATING_DIR    RUN_DIR "/floating-address"
 /* What the agent could not do in its last pass, for `skiff status`. */
 #define AGENT_PROBLEMS_FILE RUN_DIR "/agent-problems"
 /* The store's peer URLs of the machines that last said they are control planes; not verified. */

@@ -8,6 +8,7 @@
 #include "common/base/names.h"
 #include "common/base/text.h"
 #include "common/json/json.h"
+#include "tools/skiff/base/lan.h"
 #include "tools/skiff/base/network.h"
 #include "tools/skiff/machine/paths.h"
 
@@ -111,6 +112,13 @@ const char *settings_check_endpoint(const char *text)
     return host ? NULL : "must be a host name or an IP address, with an optional port";
 }
 
+static const char *check_floating_address(const char *text)
+{
+    if (is_ip(text, AF_INET6))
+        return "must be an IPv4 address; IPv6 is not supported";
+    return lan_number_of(text) ? NULL : "must be an IPv4 address without a prefix length";
+}
+
 static const char *check_certificate_name(const char *text)
 {
     const char *domain = text_after(text, "*.");
@@ -175,6 +183,8 @@ const struct setting settings_table[] = {
      "for all components, for example {EnvFiles: false}; workers add theirs to the cluster's"},
     {"controlPlaneEndpoint", TEXT, CLUSTER, &freely, "", settings_check_endpoint,
      "a load balancer or DNS name in front of the API, if you have one"},
+    {"floatingAddress", TEXT, CLUSTER, &freely, "", check_floating_address,
+     "an unused IPv4 address in the control planes' network, for the API and the Ingress"},
     {"failover", TEXT, CLUSTER, &freely, "fast", check_failover,
      "or kubernetes, to react to a dead machine as late as Kubernetes does"},
     {"certificateValidityPeriod", DURATION, CLUSTER, &freely, "8760h", NULL,

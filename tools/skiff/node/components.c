@@ -14,6 +14,7 @@
 #include "tools/skiff/base/files.h"
 #include "tools/skiff/base/process.h"
 #include "tools/skiff/base/tree.h"
+#include "tools/skiff/machine/floating_address.h"
 #include "tools/skiff/machine/kind_node.h"
 #include "tools/skiff/machine/revision.h"
 #include "tools/skiff/node/containerd.h"
@@ -41,6 +42,9 @@ const struct component components[] = {
      "agent,containerd,apiserver", PRIVILEGES_ALL, ""},
     {"kube-proxy", "Services and pod network", machine_runs_proxy, flags_of_proxy,
      "proxy.extraArgs", "containerd,apiserver", PRIVILEGES_NETWORK, DISCOVERY_DIR},
+    /* It must not wait for an apiserver that has no majority. */
+    {FLOATING_COMPONENT, "floating address", floating_address_runs_on, flags_of_floating_address,
+     NULL, "agent", PRIVILEGES_NETWORK, FLOATING_DIR},
     /* `skiff init` starts it last. At boot it comes first, to repair the address and certificates.
      */
     {"agent", "agent for the address, certificates, backups and manifests", NULL, NULL, NULL, "",
@@ -73,6 +77,11 @@ bool component_is_confined(const struct component *component, const struct machi
             is(component, settings_text(machine->settings, "etcd.local.program")));
 }
 
+static bool is_command_of_skiff(const struct component *component)
+{
+    return one_of(component->name, "agent," FLOATING_COMPONENT);
+}
+
 static char *program_of(const struct component *component, const struct machine *machine)
 {
     const char *name = component->name;
@@ -82,7 +91,7 @@ static char *program_of(const struct component *component, const struct machine 
         char *path = process_find(name);
         return path ? path : mem_strdup(name);
     }
-    return mem_printf("%s/%s", paths_programs(), is(component, "agent") ? "skiff" : name);
+    return mem_printf("%s/%s", paths_programs(), is_command_of_skiff(component) ? "skiff" : name);
 }
 
 /* These report their steps as spans. */
@@ -204,8 +213,8 @@ static cJSON *build_command(const struct component *component, const struct mach
     add_extra_flags(component, machine, given, flags, extra);
     cJSON *command = cJSON_CreateArray();
     json_append_str(command, program);
-    if (is(component, "agent"))
-        json_append_str(command, "agent");
+    if (is_command_of_skiff(component))
+        json_append_str(command, component->name);
     if (is(component, "flow"))
         json_append_str(command, "collect");
     const cJSON *item;

@@ -3,6 +3,8 @@
 #include "common/base/mem.h"
 #include "tools/skiff/base/files.h"
 #include "tools/skiff/base/process.h"
+#include "tools/skiff/base/vrrp.h"
+#include "tools/skiff/machine/floating_address.h"
 #include "tools/skiff/node/firewall_rules.h"
 
 /* Whether the command succeeds and prints `present`, but not `absent`. */
@@ -13,23 +15,26 @@ static bool prints(const char *const *command, const char *present, const char *
            !strstr(buf_str(&output), absent);
 }
 
-static char *advise_on_frontends(const char *pods)
+static char *advise_on_frontends(const struct machine *machine, const char *pods)
 {
+    bool uses_vrrp = floating_address_runs_on(machine);
+    struct vrrp_channel vrrp = vrrp_channel_of(floating_address(machine));
     if (prints(ARGV("ufw", "status"), "Status: active", pods))
         return mem_printf("ufw would drop the cluster's traffic. Allow it with:\n"
                           "    ufw allow from %s\n"
                           "    ufw route allow from %s\n"
                           "    ufw route allow to %s\n"
                           "    ufw allow 2379,2380,6443,10250/tcp\n"
-                          "    ufw allow 8472/udp",
-                          pods, pods, pods);
+                          "    ufw allow 8472/udp%s%s",
+                          pods, pods, pods, uses_vrrp ? "\n    ufw allow to " : "",
+                          uses_vrrp ? vrrp.group : "");
     if (prints(ARGV("firewall-cmd", "--get-active-zones"), "", pods))
         return mem_printf(
             "firewalld would drop the cluster's traffic. Allow it with:\n"
             "    firewall-cmd --permanent --zone=trusted --add-source=%s\n"
             "    firewall-cmd --permanent --add-port={2379,2380,6443,10250}/tcp --add-port=8472/udp\n"
-            "    firewall-cmd --reload",
-            pods);
+            "%s    firewall-cmd --reload",
+            pods, uses_vrrp ? "    firewall-cmd --permanent --add-protocol=vrrp\n" : "");
     return NULL;
 }
 
@@ -89,7 +94,7 @@ static char *advise(const struct machine *machine, bool with_input)
 {
     cleanup_json cJSON *ranges = settings_split(machine->settings, "networking.podSubnet");
     const char *pods = ranges->child->valuestring;
-    char *advice = advise_on_frontends(pods);
+    char *advice = advise_on_frontends(machine, pods);
     if (!advice)
         advice = advise_on_iptables(strchr(pods, ':') ? "ip6tables" : "iptables", pods, with_input);
     if (!advice)

@@ -9,6 +9,7 @@
 #include "tools/skiff/base/files.h"
 #include "tools/skiff/machine/address.h"
 #include "tools/skiff/machine/emulation.h"
+#include "tools/skiff/machine/floating_address.h"
 #include "tools/skiff/node/containerd.h"
 #include "tools/skiff/node/disk_space.h"
 #include "tools/skiff/node/images.h"
@@ -238,6 +239,12 @@ void flags_of_flow(const struct machine *machine, cJSON *flags)
     set(flags, "etcd-keyfile", PKI_DIR "/apiserver-etcd-client.key");
 }
 
+void flags_of_floating_address(const struct machine *machine, cJSON *flags)
+{
+    set(flags, "address", floating_address(machine));
+    set_and_free(flags, "pool", floating_address_pool(machine));
+}
+
 void flags_of_containerd(const struct machine *machine, cJSON *flags)
 {
     set(flags, "config", CONTAINERD_CONFIG);
@@ -312,6 +319,7 @@ void flags_of_proxy(const struct machine *machine, cJSON *flags)
 {
     set_emulation(machine, flags);
     set(flags, "kubeconfig", PROXY_KUBECONFIG);
+    set(flags, "floating-address", floating_address(machine));
     set_if_enabled(flags, "offline-dir", PROXY_OFFLINE_DIR, machine,
                    "nodeRegistration.offlineRestart");
     set_if_enabled(flags, "behind-nat", "true", machine, "nodeRegistration.behindNAT");

@@ -7,6 +7,7 @@ void flags_of_apiserver(const struct machine *machine, cJSON *flags);
 void flags_of_controller_manager(const struct machine *machine, cJSON *flags);
 void flags_of_scheduler(const struct machine *machine, cJSON *flags);
 void flags_of_flow(const struct machine *machine, cJSON *flags);
+void flags_of_floating_address(const struct machine *machine, cJSON *flags);
 void flags_of_containerd(const struct machine *machine, cJSON *flags);
 void flags_of_kubelet(const struct machine *machine, cJSON *flags);
 void flags_of_proxy(const struct machine *machine, cJSON *flags);

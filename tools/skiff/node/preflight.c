@@ -12,8 +12,10 @@
 #include "tools/skiff/base/files.h"
 #include "tools/skiff/base/network.h"
 #include "tools/skiff/base/process.h"
+#include "tools/skiff/machine/floating_address.h"
 #include "tools/skiff/node/disk_space.h"
 #include "tools/skiff/node/firewall.h"
+#include "tools/skiff/node/floating_checks.h"
 #include "tools/skiff/node/inventory.h"
 #include "tools/skiff/node/kernel.h"
 #include "tools/skiff/node/runtime.h"
@@ -23,6 +25,12 @@ struct findings {
     struct buf errors;
 };
 
+bool preflight_is_ignored(const struct machine *machine, const char *check)
+{
+    const cJSON *ignored = json_path(machine->settings, "nodeRegistration.ignorePreflightErrors");
+    return json_has_str(ignored, check) || json_has_str(ignored, "all");
+}
+
 __attribute__((format(printf, 3, 4))) static void report(struct findings *findings,
                                                          const char *check, const char *format, ...)
 {
@@ -31,9 +39,7 @@ __attribute__((format(printf, 3, 4))) static void report(struct findings *findin
     va_start(arguments, format);
     vsnprintf(message, sizeof message, format, arguments);
     va_end(arguments);
-    const cJSON *ignored =
-        json_path(findings->machine->settings, "nodeRegistration.ignorePreflightErrors");
-    if (json_has_str(ignored, check) || json_has_str(ignored, "all"))
+    if (preflight_is_ignored(findings->machine, check))
         console_warn("[%s] %s", check, message);
     else
         buf_printf(&findings->errors, "\n  [%s] %s", check, message);
@@ -231,6 +237,16 @@ static void check_external_store(struct findings *findings)
     }
 }
 
+static void check_floating_address(struct findings *findings)
+{
+    const struct machine *machine = findings->machine;
+    /* The cluster that a machine joins holds the addresses already. */
+    const cJSON *in_force = json_str(machine->state, "server") ? machine->settings : NULL;
+    cleanup_error struct error *err = NULL;
+    if (!floating_checks_run(in_force, machine, NULL, &err))
+        report(findings, FLOATING_CHECK, "floatingAddress: %s.", error_message(err));
+}
+
 bool preflight_run(const struct machine *machine, struct error **err)
 {
     struct findings findings = {.machine = machine};
@@ -240,6 +256,8 @@ bool preflight_run(const struct machine *machine, struct error **err)
     check_kernel_options(&findings);
     if (machine_is_control_plane(machine))
         check_external_store(&findings);
+    if (floating_address_runs_on(machine) && !json_bool(machine->state, "complete", false))
+        check_floating_address(&findings);
     if (machine_runs_pods(machine)) {
         check_containerd_root(&findings);
         check_cgroups(&findings);

@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "tools/skiff/base/files.h"
 #include "tools/skiff/base/process.h"
+#include "tools/skiff/machine/floating_address.h"
 #include "tools/skiff/machine/revision.h"
 #include "tools/skiff/node/static_pods.h"
 
@@ -157,6 +158,10 @@ static char *unit_text(const struct component *component, const struct machine *
     add_restrictions(&unit, component, machine);
     if (strcmp(component->name, "kube-proxy") == 0)
         buf_adds(&unit, "ReadWritePaths=-" PROXY_OFFLINE_DIR "\n");
+    if (strcmp(component->name, FLOATING_COMPONENT) == 0)
+        buf_adds(&unit, "# keepalived sends VRRP and ARP, and must do so on a busy machine too.\n"
+                        "CapabilityBoundingSet=CAP_NET_RAW\nRestrictAddressFamilies=AF_PACKET\n"
+                        "Nice=-15\n");
     if (component_is_confined(component, machine))
         add_confinement(&unit, component);
     if (strcmp(component->name, "kubelet") == 0)

@@ -12,6 +12,7 @@
 #include "common/tls/x509.h"
 #include "tools/skiff/base/files.h"
 #include "tools/skiff/base/network.h"
+#include "tools/skiff/machine/floating_address.h"
 #include "tools/skiff/machine/kind_node.h"
 #include "tools/skiff/pki/kubeconfig.h"
 #include "tools/skiff/machine/supplied_files.h"
@@ -213,6 +214,7 @@ static void add_api_names(const struct machine *machine, cJSON *names)
     cleanup_free char *endpoint =
         network_split_port(settings_text(settings, "controlPlaneEndpoint"), &port);
     add_name(names, endpoint);
+    add_name(names, *floating_address(machine) ? floating_address(machine) : NULL);
     const char *forwarded = settings_text(settings, "localAPIEndpoint.publicAddress");
     add_name(names, *forwarded ? forwarded : NULL);
     cJSON_ArrayForEach (item, json_path(settings, "apiServer.certSANs"))

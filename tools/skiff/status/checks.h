@@ -29,6 +29,9 @@ void status_check_store(struct report *report);
 /* The API, and through it the nodes, the add-ons, the volumes and the pod network. */
 void status_check_cluster(struct report *report);
 
+/* floating_check.c */
+void status_check_floating_address(struct report *report);
+
 /* effect_checks.c */
 void status_check_settings(struct report *report);
 /* Follows status_check_cluster(). */

@@ -4,14 +4,19 @@
 #include "tools/skiff/upgrade/transition.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "tools/skiff/base/console.h"
 #include "tools/skiff/base/files.h"
 #include "tools/skiff/cluster/addons.h"
+#include "tools/skiff/cluster/api.h"
 #include "tools/skiff/cluster/node_flags.h"
 #include "tools/skiff/cluster/store_data.h"
+#include "tools/skiff/machine/floating_address.h"
 #include "tools/skiff/machine/identity.h"
 #include "tools/skiff/node/components.h"
 #include "tools/skiff/node/flag_checks.h"
+#include "tools/skiff/node/floating_checks.h"
 #include "tools/skiff/node/harmful_options.h"
+#include "tools/skiff/node/preflight.h"
 #include "tools/skiff/node/services.h"
 #include "tools/skiff/node/setting_checks.h"
 #include "tools/skiff/node/validation.h"
@@ -150,6 +155,29 @@ static bool check_one_way_settings(const struct machine *from, const struct mach
     return false;
 }
 
+static bool serves_cluster(const char *address)
+{
+    return api_answers_at(address, NULL);
+}
+
+static bool check_floating_address(const struct machine *from, const struct machine *to,
+                                   struct error **err)
+{
+    cleanup_free char *old_pool = floating_address_pool(from), *pool = floating_address_pool(to);
+    cleanup_error struct error *failure = NULL;
+    if (!floating_address_runs_on(to) ||
+        (same_text(floating_address(from), floating_address(to)) &&
+         same_text(old_pool ? old_pool : "", pool ? pool : "")) ||
+        floating_checks_run(from->settings, to, serves_cluster, &failure))
+        return true;
+    if (!preflight_is_ignored(to, FLOATING_CHECK)) {
+        error_setf(err, "floatingAddress: %s", error_message(failure));
+        return false;
+    }
+    console_warn("[" FLOATING_CHECK "] %s", error_message(failure));
+    return true;
+}
+
 static bool check(const struct machine *wanted, bool keeps_store, struct error **err)
 {
     const struct machine applied = {.settings = json_path(wanted->state, "applied.settings"),
@@ -162,6 +190,7 @@ static bool check(const struct machine *wanted, bool keeps_store, struct error *
     bool may_read_store = keeps_store && settings_bool(applied.settings, "upgrade.rollback");
     return check_fixed_settings(&applied, wanted, keeps_store, err) &&
            setting_checks_run(applied.settings, wanted, err) &&
+           check_floating_address(&applied, wanted, err) &&
            (!keeps_store || harmful_options_check(&applied, wanted, err)) &&
            capacity_check(&applied, wanted, keeps_store, err) &&
            (!may_read_store || check_one_way_settings(&applied, wanted, err)) &&
