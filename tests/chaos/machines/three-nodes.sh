@@ -30,7 +30,6 @@ docker() {
         [[ $word == skiff-? ]] || continue
         if [[ $1 == start ]]; then with_machines power_on "$word"; else with_machines is_off "$word" || with_machines cut_power "$word"; fi
     done
-    [[ $* != 'kill skiff-1' ]] || eval "$(grep -o 'kubectl config set-cluster[^`]*' docs/tutorials/three-nodes.md)"
 }
 export -f with_machines ssh scp docker eventually prerequisite waiting_for pause
 export PACKAGE PATH=$PWD/build/tools:$PATH
