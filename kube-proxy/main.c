@@ -32,7 +32,7 @@
 static char *kubeconfig, *node_name, *healthz_address, *metrics_address, *api_servers_file;
 static char *cluster_cidr, *service_cidr, *detect_local_mode, *bridge_interface, *interface_prefix,
     *node_port_addresses, *bind_address;
-static char *backend, *cni_conf_dir, *config_file, *offline_dir, *only, *mode;
+static char *backend, *cni_conf_dir, *config_file, *offline_dir, *only, *mode, *avoided_nodes_file;
 static char *floating_address;
 static int argument_count;
 static char **arguments;
@@ -46,6 +46,8 @@ static const struct flag flags[] = {
      "up to date"},
     {"avoid-silent-nodes", FLAG_BOOL, &avoid_silent_nodes,
      "Probe the other nodes, and keep Services' traffic away from those that stop answering"},
+    {"avoided-nodes-file", FLAG_STRING, &avoided_nodes_file,
+     "File in which to remember the avoided nodes across a restart"},
     {"behind-nat", FLAG_BOOL, &behind_nat, "Reach the API servers at the public addresses of their Nodes"},
     {"config", FLAG_STRING, &config_file,
      "KubeProxyConfiguration file; flags take precedence. With it, --configure-routes and "
@@ -296,6 +298,7 @@ static bool run_proxy(struct error **err)
             .only_services = only_services,
             .behind_nat = behind_nat,
             .avoids_silent_nodes = avoid_silent_nodes,
+            .avoided_nodes_file = avoided_nodes_file && *avoided_nodes_file ? avoided_nodes_file : NULL,
             .api_servers_file = api_servers_file,
         },
         err);

@@ -552,6 +552,7 @@ static void check_kernel(struct proxy *p)
         stale_attempts_run(&p->families[i].attempts, p->families[i].family, p->families[i].table.rules);
         avoidance_check_attempts(p->avoidance, p->families[i].family);
     }
+    avoidance_save(p->avoidance);
     p->check_kernel_at_ms = time_monotonic_ms() + KERNEL_WATCH_PERIOD_MS;
     pthread_mutex_lock(&p->lock);
     p->tables_missing |= missing;
@@ -799,7 +800,7 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     p->cidrs = new_informer(p, o->client, watched_cidrs, on_service_cidr);
     watch_slices(p, o->client);
     if (o->avoids_silent_nodes && !o->behind_nat)
-        p->avoidance = avoidance_new(p->node_name, p->settings, p->slice_cache);
+        p->avoidance = avoidance_new(p->node_name, p->settings, p->slice_cache, o->avoided_nodes_file);
     informer_start(p->services);
     informer_start(p->slices);
     informer_start(p->nodes);

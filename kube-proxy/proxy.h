@@ -21,6 +21,7 @@ struct proxy_options {
     bool only_services;              /* leave routes, policies and the bridge to network_agent.h */
     bool behind_nat;
     bool avoids_silent_nodes;
+    const char *avoided_nodes_file; /* may be NULL */
     const char *api_servers_file; /* behind NAT, it gets the public addresses; may be NULL */
 };
 struct proxy *proxy_start(const struct proxy_options *o, struct error **err);

@@ -2,12 +2,16 @@
  * taken from the EndpointSlices, and reports changes. Those mark the Services concerned, which the
  * sync thread then builds again with the current list of avoided machines. */
 #include "kube-proxy/peers/avoidance.h"
+#include <libgen.h>
+#include <stdatomic.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
 #include "common/base/strmap.h"
+#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/json/json.h"
+#include "common/json/json_find.h"
 #include "kube-proxy/kernel/conntrack.h"
 #include "kube-proxy/peers/peer_list.h"
 #include "kube-proxy/report.h"
@@ -19,6 +23,9 @@ struct avoidance {
     const struct settings *settings;
     struct slice_cache *slices;
     struct peer_watch *watch;
+    const char *file;
+    cJSON *saved; /* its content, until the first avoidance_follow() */
+    atomic_bool is_unsaved;
 };
 
 static const char *const state_names[] = {
@@ -106,26 +113,34 @@ static void report_change(const struct avoidance *a, const struct peer *peer)
 
 static void on_change(void *userdata, const struct peer *peer, enum peer_state before)
 {
-    const struct avoidance *a = userdata;
+    struct avoidance *a = userdata;
     struct search search = search_for(peer);
+    a->is_unsaved = true;
     slice_cache_visit(a->slices, has_endpoint_there, &search);
     if (peer_is_avoided(peer->state) != peer_is_avoided(before))
         report_change(a, peer);
 }
 
 struct avoidance *avoidance_new(const char *node_name, const struct settings *settings,
-                                struct slice_cache *slices)
+                                struct slice_cache *slices, const char *file)
 {
     struct avoidance *a = mem_alloc(sizeof *a);
-    *a = (struct avoidance){.node_name = node_name, .settings = settings, .slices = slices};
+    *a = (struct avoidance){
+        .node_name = node_name, .settings = settings, .slices = slices, .file = file};
+    cleanup_buf struct buf text = {0};
+    if (file && buf_read_file(&text, file, NULL))
+        a->saved = json_parse(buf_str(&text), text.len, NULL);
     a->watch = peer_watch_new(&(struct peer_watch_handlers){find_pods, on_change, a});
     return a;
 }
 
 void avoidance_free(struct avoidance *avoidance)
 {
-    if (avoidance)
-        peer_watch_free(avoidance->watch);
+    if (!avoidance)
+        return;
+    avoidance_save(avoidance);
+    peer_watch_free(avoidance->watch);
+    cJSON_Delete(avoidance->saved);
     free(avoidance);
 }
 
@@ -138,6 +153,15 @@ void avoidance_follow(struct avoidance *avoidance, const struct kube_object_list
         return;
     struct peer_list list = peer_list_new(avoidance->node_name, nodes, apiservers,
                                           avoidance->settings->configure_routes);
+    cleanup_json cJSON *saved = avoidance->saved;
+    avoidance->saved = NULL;
+    for (size_t i = 0; saved && i < list.count; i++) {
+        char address[ADDRESS_TEXT_MAX];
+        const cJSON *node = json_find(json_get(saved, "nodes"), "name", list.items[i].name);
+        if (same_text(json_str_or(node, "address", ""),
+                      address_text(&list.items[i].address, address)))
+            list.items[i].state = PEER_SILENT;
+    }
     peer_watch_set(avoidance->watch, list.items, list.count);
     free(list.items);
 }
@@ -214,4 +238,17 @@ void avoidance_render(const struct avoidance *avoidance, struct buf *body)
     if (avoidance)
         peer_watch_each_avoided(avoidance->watch, describe_peer, nodes);
     json_print(page, body);
+}
+
+void avoidance_save(struct avoidance *avoidance)
+{
+    if (!avoidance || !avoidance->file || !atomic_exchange(&avoidance->is_unsaved, false))
+        return;
+    cleanup_buf struct buf text = {0};
+    cleanup_free char *path = mem_strdup(avoidance->file);
+    cleanup_error struct error *err = NULL;
+    avoidance_render(avoidance, &text);
+    if (!make_directories(dirname(path), 0755, &err) ||
+        !buf_write_file_atomic(avoidance->file, text.data, text.len, 0644, &err))
+        log_warn("Cannot save the avoided nodes", "err", error_message(err));
 }

@@ -10,9 +10,10 @@
 
 struct avoidance;
 /* The arguments are borrowed until avoidance_free(). When a machine's state changes, the cache's
- * handler `changed` is called for each Service with an endpoint there. */
+ * handler `changed` is called for each Service with an endpoint there. The machines that
+ * avoidance_save() has left in `file`, which may be NULL, start as avoided. */
 struct avoidance *avoidance_new(const char *node_name, const struct settings *settings,
-                                struct slice_cache *slices);
+                                struct slice_cache *slices, const char *file);
 void avoidance_free(struct avoidance *avoidance);
 
 /* Watches these Nodes, and the control planes in the kubernetes Service's EndpointSlice, which may
@@ -24,6 +25,8 @@ bool avoidance_refresh(struct avoidance *avoidance, struct proxy_avoided_list *l
 /* To be called about once a second. In a large cluster, where machines are probed rarely, it has
  * those probed at once that leave a connection attempt unanswered. */
 void avoidance_check_attempts(struct avoidance *avoidance, int family);
+/* Writes the file if the avoided machines have changed. Failures are logged. */
+void avoidance_save(struct avoidance *avoidance);
 
 #define AVOIDED_NODES_PATH "/avoided-nodes"
 /* Renders that page: {"enabled": true, "nodes": [{"name", "address", "state", "since"}]}, where the

@@ -283,7 +283,8 @@ static void keep_peer(struct peer_watch *w, const struct peer *peer)
     if (watched && !address_equal(&watched->peer.address, &peer->address))
         remove_peer(w, watched);
     struct strmap_entry *entry = strmap_at(&w->peers, peer->name);
-    if (!entry->value)
+    bool is_new = !entry->value;
+    if (is_new)
         entry->value =
             mem_dup(&(struct watched){.due_ms = time_monotonic_ms()}, sizeof(struct watched));
     watched = entry->value;
@@ -293,6 +294,10 @@ static void keep_peer(struct peer_watch *w, const struct peer *peer)
     copy.avoided_since = watched->peer.avoided_since;
     watched->peer = copy;
     watched->is_wanted = true;
+    if (is_new && peer->state == PEER_SILENT) {
+        watched->suspicion = (struct suspicion){.state = PEER_SILENT, .failures = 1};
+        set_state(w, watched, PEER_SILENT);
+    }
 }
 
 void peer_watch_set(struct peer_watch *watch, const struct peer *peers, size_t count)

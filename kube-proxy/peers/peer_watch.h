@@ -31,7 +31,8 @@ struct peer_watch_handlers {
 struct peer_watch;
 struct peer_watch *peer_watch_new(const struct peer_watch_handlers *handlers);
 void peer_watch_free(struct peer_watch *watch);
-/* Replaces the peers, and copies them. One with the same name and address keeps its state. */
+/* Replaces the peers, and copies them. One with the same name and address keeps its state. A
+ * new one whose `state` is PEER_SILENT starts as avoided. */
 void peer_watch_set(struct peer_watch *watch, const struct peer *peers, size_t count);
 /* Whether the peers take turns, so that peer_watch_doubt() is of use. */
 bool peer_watch_takes_turns(struct peer_watch *watch);

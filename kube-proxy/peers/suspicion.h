@@ -3,7 +3,7 @@
 #include "kube-proxy/peers/probe.h"
 
 enum peer_state {
-    PEER_UNKNOWN, /* it has never answered, so its silence means nothing */
+    PEER_UNKNOWN, /* probes do not reach it, so its silence means nothing */
     PEER_HEALTHY,
     PEER_RECOVERING, /* it answers again, and is held back for a while */
     PEER_SILENT,
@@ -17,6 +17,9 @@ enum {
     SUSPICION_HOLD_MAX_MS = 2 * 60 * 1000,
     SUSPICION_BOOT_MS = 60 * 1000, /* added while only the kernel answers */
     SUSPICION_FORGET_MS = 5 * 60 * 1000,
+    /* Pods come and go, and policies hide them. So a machine of which only they have answered for
+     * this long becomes unknown. */
+    SUSPICION_PODS_ONLY_MS = 60 * 1000,
 };
 
 /* Starts zeroed. */
@@ -24,6 +27,7 @@ struct suspicion {
     enum peer_state state;
     int failures;
     int64_t release_ms; /* when the hold ends, or last ended */
+    int64_t heard_ms;   /* when the machine itself last answered */
 };
 
 void suspicion_update(struct suspicion *suspicion, enum probe_result result, int64_t now_ms);

@@ -36,6 +36,8 @@ prerequisite "it returns" await_healthy
 
 echo "-- two of three lose their power"
 check "the last one serves alone" traffic_recovers three cut_power one two
+check "kube-proxy is killed" on three systemctl kill --signal KILL skiff-kube-proxy
+check "it still avoids the others" eventually 30 output_matches '^two$' avoided_by three
 check_fails "kubectl says that there is no majority" 'majority' on three timeout $((60 * PATIENCE)) skiff kubectl get pods
 prerequisite "they return" switch_on one two
 check_equal "no pod was replaced" "$pods" "$(pods_of_web)"

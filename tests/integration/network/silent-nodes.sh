@@ -78,17 +78,18 @@ on a2 nft 'table inet firewall { chain input { type filter hook input priority 0
 survives "a2's firewall drops the probes"
 check_output "a node that keeps failing is held back" 'b1=recovering' avoided
 check_output "it gets no traffic meanwhile" '^on-a1 on-a2$' answering_pods 10.96.0.10
+on a2 nft delete table inet firewall
 unplug a2
-comes_to_avoid "a failure behind the firewall is found" ' a2=silent( b1=recovering)?'
+comes_to_avoid "a2's own failure is found" ' a2=silent( b1=recovering)?'
 comes_to "a node that is held back is better than one that is off" '^on-b1$' answering_pods 10.96.0.11
 plug a2 1
-on a2 nft delete table inet firewall
 comes_to_avoid "both return" ''
 comes_to "an Event names the node" 'NodeAvoided: a1 avoids the endpoints on a2, because it does not answer' events a2
 comes_to "an Event reports its return" 'NodeNoLongerAvoided: a1 uses the endpoints on a2 again' events a2
 
 echo "-- a power cut, without the API"
-start_proxy a1 --avoid-silent-nodes # it forgets the earlier failures
+restart_observer() { start_proxy a1 --avoid-silent-nodes --avoided-nodes-file="$WORK/a1/state/avoided"; }
+restart_observer # it forgets the earlier failures
 start_flow established 10.96.0.13
 start_flow udp 10.96.0.13
 eventually 20 grep -q '^open' "$WORK/established" && eventually 20 grep -q '^open' "$WORK/udp"
@@ -120,6 +121,9 @@ echo "-- a frozen machine"
 kill -STOP "${PROXY[a2]}" "${KUBELET[a2]}"
 comes_to_avoid "it is found although its kernel accepts connections" ' a2=frozen'
 comes_to "it gets no traffic" '^on-a1 on-b1$' answering_pods 10.96.0.10
+eventually 10 grep -q frozen "$WORK/a1/state/avoided"
+restart_observer
+comes_to_avoid "a restarted kube-proxy still avoids it" ' a2=frozen'
 kill -CONT "${PROXY[a2]}" "${KUBELET[a2]}"
 comes_to_avoid "it returns" ''
 

@@ -13,7 +13,7 @@ static const struct {
     const char *results; /* Answered, Pod reached, Kernel only, Frozen, Silent, Not sent */
     const char *states;  /* unknown, healthy, recovering, silent, frozen */
 } histories[] = {
-    {"SSFFNA", "uuuuuh"},
+    {"SSFFNPSA", "uuuuuuuh"},
     {"AKKPPNA", "hhhhhhh"},
     {"KS", "hs"},
     {"ASNSAAAAAA", "hsssrrrrrh"},
@@ -60,6 +60,16 @@ START_TEST(the_hold_grows_to_a_limit_and_is_forgotten)
                          1000 * seconds[i]);
     now_ms += SUSPICION_FORGET_MS;
     ck_assert_int_eq(hold_after_failure(&suspicion, PROBE_KERNEL_ONLY, &now_ms), 65000);
+}
+END_TEST
+
+START_TEST(a_lasting_firewall_ends_the_watch)
+{
+    struct suspicion suspicion = {0};
+    suspicion_update(&suspicion, PROBE_ANSWERED, 1000);
+    suspicion_update(&suspicion, PROBE_POD_REACHED, 1000 + SUSPICION_PODS_ONLY_MS);
+    suspicion_update(&suspicion, PROBE_SILENT, 2000 + SUSPICION_PODS_ONLY_MS);
+    ck_assert_int_eq(suspicion.state, PEER_UNKNOWN);
 }
 END_TEST
 
@@ -124,6 +134,7 @@ int main(void)
     TCase *t = tcase_create("avoidance");
     tcase_add_loop_test(t, states_follow_the_results, 0, ARRAY_LEN(histories));
     tcase_add_test(t, the_hold_grows_to_a_limit_and_is_forgotten);
+    tcase_add_test(t, a_lasting_firewall_ends_the_watch);
     tcase_add_loop_test(t, the_least_suspect_endpoints_are_used, 0, ARRAY_LEN(choices));
     suite_add_tcase(s, t);
     return suite_run(s);

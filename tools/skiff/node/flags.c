@@ -325,8 +325,10 @@ void flags_of_proxy(const struct machine *machine, cJSON *flags)
     set_if_enabled(flags, "behind-nat", "true", machine, "nodeRegistration.behindNAT");
     set(flags, "api-servers-file", API_SERVERS_FILE);
     set(flags, "hostname-override", machine_name(machine));
-    if (machine_fails_over_fast(machine))
+    if (machine_fails_over_fast(machine)) {
         set(flags, "avoid-silent-nodes", "true");
+        set(flags, "avoided-nodes-file", RUN_DIR "/kube-proxy/avoided-nodes.json");
+    }
     set_from(flags, "cluster-cidr", machine, "networking.podSubnet");
     set_from(flags, "service-cluster-ip-range", machine, "networking.serviceSubnet");
     if (machine_has_pod_network(machine)) {

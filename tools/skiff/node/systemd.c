@@ -157,7 +157,8 @@ static char *unit_text(const struct component *component, const struct machine *
         buf_adds(&unit, "WatchdogSec=120\n");
     add_restrictions(&unit, component, machine);
     if (strcmp(component->name, "kube-proxy") == 0)
-        buf_adds(&unit, "ReadWritePaths=-" PROXY_OFFLINE_DIR "\n");
+        buf_adds(&unit, "ReadWritePaths=-" PROXY_OFFLINE_DIR "\n"
+                        "RuntimeDirectory=skiff/kube-proxy\nRuntimeDirectoryPreserve=yes\n");
     if (strcmp(component->name, FLOATING_COMPONENT) == 0)
         buf_adds(&unit, "# keepalived sends VRRP and ARP, and must do so on a busy machine too.\n"
                         "CapabilityBoundingSet=CAP_NET_RAW\nRestrictAddressFamilies=AF_PACKET\n"
