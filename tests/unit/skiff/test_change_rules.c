@@ -196,6 +196,26 @@ START_TEST(tokens_of_an_earlier_domain_stay_valid)
 }
 END_TEST
 
+/* The settings, and the scheduler's lease duration and its minimum. */
+static const char *const elections[][3] = {
+    {"failover: fast", "25s", "3s"},
+    {"failover: kubernetes", NULL, NULL},
+    {"scheduler: {extraArgs: {leader-elect-lease-duration: 60s}}", "60s", NULL},
+    {"scheduler: {extraArgs: {leader-elect-retry-period: 5s}}", "25s", NULL},
+};
+
+START_TEST(the_lease_is_adaptive_unless_other_times_are_chosen)
+{
+    cleanup_machine struct machine machine = control_plane_with(elections[_i][0]);
+    const struct component *scheduler = component_named("scheduler");
+    cleanup_free char *lease = component_flag(scheduler, &machine, "leader-elect-lease-duration");
+    cleanup_free char *minimum =
+        component_flag(scheduler, &machine, "leader-elect-min-lease-duration");
+    ck_assert_pstr_eq(lease, elections[_i][1]);
+    ck_assert_pstr_eq(minimum, elections[_i][2]);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("change rules");
@@ -214,6 +234,8 @@ int main(void)
                         ARRAY_LEN(harmful));
     tcase_add_test(all, a_list_of_controllers_keeps_those_that_workers_need);
     tcase_add_test(all, tokens_of_an_earlier_domain_stay_valid);
+    tcase_add_loop_test(all, the_lease_is_adaptive_unless_other_times_are_chosen, 0,
+                        ARRAY_LEN(elections));
     suite_add_tcase(suite, all);
     return suite_run(suite);
 }
