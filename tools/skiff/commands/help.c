@@ -43,7 +43,7 @@ void help_print_summaries(const struct command_group *groups)
     for (; groups->title; groups++) {
         printf("\n%s:\n", groups->title);
         for (const struct command *const *command = groups->commands; *command; command++)
-            printf("  skiff %-14s%s\n", (*command)->name, (*command)->summary);
+            printf("  skiff %-13s %s\n", (*command)->name, (*command)->summary);
     }
 }
 
