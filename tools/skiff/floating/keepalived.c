@@ -1,5 +1,6 @@
 /* Writes keepalived's configuration, and runs it as a child process. It reads its priority from a
- * file and reports its state to a FIFO, so it runs no scripts. */
+ * file and reports its state to a FIFO, so it runs no scripts. Every path is given to it, so
+ * it shares no file with a keepalived that the user runs. */
 #include "tools/skiff/floating/keepalived.h"
 #include <errno.h>
 #include <fcntl.h>
