@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # tests/integration/install/kind.sh [STEP...]: the node image under unmodified kind and Docker. `make test-kind` runs all steps, with two releases of kind.
 #   STEP       of: tutorial three-nodes objects settings fields versions docker cni compose restart prepared prepared-docker set-ups
-#              three-restarts three-chaos three-interrupted three-slow; by default the first two
+#              failover three-restarts three-chaos three-interrupted three-slow; by default the first two
 #   ONLY=REGEX chooses among the set-ups in tests/platform/kind/set-ups/table.txt
 #   KIND=sid   the kind of Debian unstable instead of Debian 13's; KIND=0.23.0 takes that release from conda-forge
 #   DEBUG=1    keeps a cluster that fails, and opens a shell at the end

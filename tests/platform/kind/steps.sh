@@ -35,6 +35,22 @@ step_tutorial() {
     delete $name
 }
 
+step_failover() {
+    local ask=(curl -sSf http://127.0.0.1:10249/avoided-nodes) nodes='nodes: [{role: control-plane}, {role: worker}]'
+    check "a cluster with the defaults" create plain "$nodes" || return
+    comes_to "  has Kubernetes' timing" '"enabled":false' docker exec plain-worker "${ask[@]}"
+    check "  also in a worker's settings" docker exec plain-worker grep -E 'failover"?: "?kubernetes' /etc/kubernetes/skiff.yaml
+    delete plain
+    check "a cluster with failover: fast" create fast "$nodes"$'\n''kubeadmConfigPatches: ["{kind: ClusterConfiguration, failover: fast}"]' ||
+        return
+    comes_to "  has the fast timing" '"enabled":true' docker exec fast-worker "${ask[@]}"
+    comes_to "  and its nodes are ready" '^2$' ready_nodes
+    docker pause fast-control-plane >/dev/null
+    comes_to "  and a frozen node is avoided" '"name":"fast-control-plane"' docker exec fast-worker "${ask[@]}"
+    docker unpause fast-control-plane >/dev/null
+    delete fast
+}
+
 step_settings() {
     echo '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata, verbs: [create]}]}' | install -m 600 -o 1000 /dev/stdin "$WORK/audit.yaml"
     check_output "one node with many settings, and --wait" 'Ready after' create one "$(sed "s|WORK|$WORK|" tests/platform/kind/settings.yaml)" --wait 5m || return

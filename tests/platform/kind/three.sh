@@ -72,8 +72,8 @@ step_three-chaos() {
     local demo=my-nest-app/my-nest-app
     start_three 'The other two continue' || return
     kubectl --namespace my-nest-app create ingress probe --class nginx --rule 'demo.localhost/*=my-nest-app:80' >/dev/null
-    check_output "the demo survives each fault of skiff chaos" 'passed under 6 faults' "${chaos[@]}" --probe http://demo.localhost:8080/ \
-        --max-downtime 9s --fault "kill:$demo,pause:$demo,pause:store-leader,partition:skiff-2,power-off:skiff-1,drain:$demo"
+    check_output "the demo survives each fault of skiff chaos" 'passed under 7 faults' "${chaos[@]}" --probe http://demo.localhost:8080/ \
+        --max-downtime 9s --fault "kill:$demo,pause:$demo,pause:store-leader,partition:skiff-2,power-off:skiff-1,drain:$demo,restart:$demo"
     echo "$LAST_OUTPUT"
     "${chaos[@]}" --hold --fault power-off:skiff-1,skiff-2,skiff-3 -- sh -c "kill -KILL \$PPID" >/dev/null
     check_empty "a killed run leaves all three off" docker ps --quiet --filter 'name=skiff-[123]'
