@@ -7,16 +7,19 @@
 #include "common/base/timefmt.h"
 #include "tools/skiff/chaos/actions.h"
 #include "tools/skiff/chaos/pods.h"
+#include "tools/skiff/chaos/timing.h"
 #include "tools/skiff/cluster/api.h"
 
 enum { POLL_MS = 300, STABLE_MS = 1000, REMINDER_MS = 30000, START_MS = 30000 };
+/* kube-proxy holds a node back for longer after each of our own faults, up to this. */
+enum { HOLD_MAX_MS = 120000 };
 
 struct expectation {
     struct chaos *chaos;
     const cJSON *step, *before;
     cJSON *ended; /* IDs of containers */
     int64_t began_ms;
-    bool are_programs_back;
+    bool are_programs_back, is_traffic_back, is_avoided;
 };
 
 static cJSON *list_ended_containers(const cJSON *step, const cJSON *before)
@@ -56,6 +59,17 @@ static bool check_programs(struct expectation *expected, struct error **err)
     return true;
 }
 
+/* Otherwise the next fault could hit a node that has no traffic to lose. */
+static bool check_traffic(struct expectation *expected, struct error **err)
+{
+    expected->is_traffic_back =
+        expected->is_traffic_back ||
+        !one_of(json_str_or(expected->step, "fault", ""), "power-off,partition") ||
+        timing_check_not_avoided(&expected->chaos->cluster, json_get(expected->step, "hosts"), err);
+    expected->is_avoided = !expected->is_traffic_back;
+    return expected->is_traffic_back;
+}
+
 static bool check_nodes(const struct test_cluster *cluster, struct error **err)
 {
     cleanup_json cJSON *list = api_get(cluster->client, err, "/api/v1/nodes");
@@ -89,6 +103,8 @@ static enum recovery check(struct expectation *expected, cJSON **pods, struct er
         error_setf(err, "a pod of %s is not ready", json_str(missing, "workload"));
         return json_bool(missing, "own", false) ? APPLICATION_IS_BROKEN : CLUSTER_IS_BROKEN;
     }
+    if (!check_traffic(expected, err))
+        return CLUSTER_IS_BROKEN;
     if (!monitor_is_quiet(chaos->api, expected->began_ms)) {
         error_setf(err, "the API fails: %s", monitor_read(chaos->api).last_error);
         return CLUSTER_IS_BROKEN;
@@ -117,7 +133,8 @@ static enum recovery wait_until_stable(struct expectation *expected, cJSON **pod
             state != CLUSTER_IS_BROKEN && pods_await_restart(expected->before, *pods);
         if (is_backing_off)
             counted_from_ms = now;
-        if (reason && now - counted_from_ms >= chaos->timeout_ms) {
+        int64_t limit_ms = chaos->timeout_ms + (expected->is_avoided ? HOLD_MAX_MS : 0);
+        if (reason && now - counted_from_ms >= limit_ms) {
             error_setf(err, "%s", error_message(reason));
             return state;
         }
@@ -134,6 +151,7 @@ enum recovery recovery_wait(struct chaos *chaos, const cJSON *step, const cJSON 
                             cJSON **pods, struct error **err)
 {
     cleanup_json cJSON *ended = list_ended_containers(step, before);
-    struct expectation expected = {chaos, step, before, ended, time_monotonic_ms(), false};
+    struct expectation expected = {chaos, step,  before, ended, time_monotonic_ms(),
+                                   false, false, false};
     return wait_until_stable(&expected, pods, err);
 }

@@ -7,14 +7,36 @@
 #define ASK_PROXY "curl -s --noproxy '*' --max-time $1 http://127.0.0.1:10249/avoided-nodes"
 enum timing { FAST, KUBERNETES, UNKNOWN, TIMING_COUNT };
 
-static enum timing read_timing(const struct test_cluster *cluster, const char *node)
+/* NULL without an answer. */
+static cJSON *ask_proxy(const struct test_cluster *cluster, const char *node)
 {
     cleanup_buf struct buf text = {0};
     cleanup_free char *seconds = mem_printf("%d", 10 * cluster->slowness);
     if (test_cluster_run(cluster, node, ASK_PROXY, ARGV(seconds), &text, NULL) != 0)
-        return UNKNOWN;
-    cleanup_json cJSON *answer = json_parse(buf_str(&text), text.len, NULL);
-    return json_bool(answer, "enabled", false) ? FAST : KUBERNETES;
+        return NULL;
+    cJSON *answer = json_parse(buf_str(&text), text.len, NULL);
+    return answer ? answer : cJSON_CreateObject();
+}
+
+static enum timing read_timing(const struct test_cluster *cluster, const char *node)
+{
+    cleanup_json cJSON *answer = ask_proxy(cluster, node);
+    return !answer ? UNKNOWN : json_bool(answer, "enabled", false) ? FAST : KUBERNETES;
+}
+
+bool timing_check_not_avoided(const struct test_cluster *cluster, const cJSON *hosts,
+                              struct error **err)
+{
+    const cJSON *node, *avoided;
+    cJSON_ArrayForEach (node, cluster->nodes) {
+        cleanup_json cJSON *answer = ask_proxy(cluster, node->valuestring);
+        cJSON_ArrayForEach (avoided, json_get(answer, "nodes"))
+            if (json_has_str(hosts, json_str_or(avoided, "name", ""))) {
+                error_setf(err, "%s still avoids %s", node->valuestring, json_str(avoided, "name"));
+                return false;
+            }
+    }
+    return true;
 }
 
 bool timing_print(const struct test_cluster *cluster)
