@@ -25,15 +25,3 @@ ingress_answers() { # URL [SECONDS]
 has_spread_ingress() {
     remote_kubectl -n ingress-nginx get deployment ingress-nginx-controller -o 'jsonpath={.status.readyReplicas}' | grep -x '[2-9]'
 }
-
-# set_frozen MACHINE 1|0: stops or continues all of its processes. Its kernel goes on answering.
-set_frozen() {
-    local states=(THAWED FROZEN)
-    if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
-        echo "$2" >"/sys/fs/cgroup/machine-$1/cgroup.freeze"
-    else
-        echo "${states[$2]}" >"/sys/fs/cgroup/freezer/machine-$1/freezer.state"
-    fi
-}
-# Unlike cut_power alone, this also silences the kernel.
-pull_plug() { ip link set "to-$1" down && cut_power "$1"; }

@@ -159,6 +159,18 @@ first_process() { pgrep -x -P "$(cat "$MACHINES/$1.parent")" systemd; }
 has_booted() { on "$1" systemctl is-active --quiet basic.target dbus.socket; }
 is_off() { ! kill -0 "$(cat "$MACHINES/$1.parent")" 2>/dev/null; }
 cut_power() { kill -KILL "$(first_process "$1")" && eventually 20 is_off "$1"; }
+# Unlike cut_power alone, this also silences the kernel.
+pull_plug() { ip link set "to-$1" down && cut_power "$1"; }
+
+# set_frozen MACHINE 1|0: stops or continues all of its processes. Its kernel goes on answering.
+set_frozen() {
+    local states=(THAWED FROZEN)
+    if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
+        echo "$2" >"/sys/fs/cgroup/machine-$1/cgroup.freeze"
+    else
+        echo "${states[$2]}" >"/sys/fs/cgroup/freezer/machine-$1/freezer.state"
+    fi
+}
 
 on() { # machine, command...
     local pid

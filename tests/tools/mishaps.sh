@@ -55,8 +55,6 @@ boot_at() { # machine, address
 }
 # connect MACHINE ADDRESS: plugs in a machine that booted without a network.
 connect() { add_network_card "$1" && ip link set "to-$1" up && ip -n "$1" link set eth0 up && set_address "$@"; }
-# After cut_power alone, the machine's network stack still refuses connections. This silences it too.
-pull_plug() { ip link set "to-$1" down && cut_power "$1"; }
 join_cluster() { on "$1" sh -c "$(on "$at" skiff token create "${@:2}")" && import_busybox "$1"; }
 
 # A web server on every node, behind a LoadBalancer Service and an Ingress, and a pod on every node's own network. They ignore SIGTERM.

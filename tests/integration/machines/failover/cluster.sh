@@ -59,14 +59,6 @@ is_healthy() {
 }
 await_healthy() { eventually 150 is_healthy >/dev/null; }
 
-set_frozen() { # machine, 1 or 0
-    local states=(THAWED FROZEN)
-    if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
-        echo "$2" >"/sys/fs/cgroup/machine-$1/cgroup.freeze"
-    else
-        echo "${states[$2]}" >"/sys/fs/cgroup/freezer/machine-$1/freezer.state"
-    fi
-}
 freeze() { set_frozen "$1" 1; }
 # To the others this is a power cut: the machine sends nothing more, not even the end of its connections.
 silence() { ip link set "to-$1" nomaster && freeze "$1"; }
