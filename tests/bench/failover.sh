@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What users notice when one or two of three machines fail: with Skiff's timing, with `failover: kubernetes`, and with Kubernetes' components.
-#   TIMINGS="fast kubernetes components"   chooses the columns
+# What users notice when one or two of three machines fail, with both values of the setting `failover` and with Kubernetes' components.
+#   TIMINGS="fast kubernetes components"   chooses among these
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 . tests/bench/figures.sh
@@ -9,7 +9,7 @@ if [ "${1:-}" != apart ]; then
     [[ $TIMINGS != *components* ]] || tests/conformance/build servers || exit 1
     deploy/dependencies/tools --own-kubectl && deploy/images/build pause busybox dns ingress_controller || exit 1
     for timing in $TIMINGS; do tests/tools/apart bash "$0" apart "$timing" || exit 1; done
-    exit
+    exec bash tests/bench/floating-address.sh
 fi
 . tests/lib.sh
 . tests/bench/lib.sh
