@@ -22,7 +22,7 @@ struct proxy_options {
     bool behind_nat;
     bool avoids_silent_nodes;
     const char *avoided_nodes_file; /* may be NULL */
-    const char *api_servers_file; /* behind NAT, it gets the public addresses; may be NULL */
+    const char *api_servers_file;   /* behind NAT, it gets the public addresses; may be NULL */
 };
 struct proxy *proxy_start(const struct proxy_options *o, struct error **err);
 /* Has everything been programmed once? For /readyz. */
