@@ -31,7 +31,10 @@ spec:
         readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1, timeoutSeconds: 10}
         resources: {requests: {cpu: 50m}}
 ---
-{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {clusterIP: 10.96.0.80, selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}}
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec: {clusterIP: 10.96.0.80, selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
@@ -79,6 +82,7 @@ leader_of() { k -n kube-system get lease "$1" -o 'jsonpath={.spec.holderIdentity
 
 # Returns when the controllers have made a pod for a new ReplicaSet, and the scheduler has bound it.
 controllers_work() { # machine, the ReplicaSet's name
+    # shellcheck disable=SC2034 # for k
     local at=$1 KUBECTL_FLAGS=(--request-timeout=1s)
     local set="{apiVersion: apps/v1, kind: ReplicaSet, metadata: {name: $2}, spec: {selector: {matchLabels: {app: $2}}, template: {
         metadata: {labels: {app: $2}}, spec: {nodeSelector: {kubernetes.io/hostname: $1}, terminationGracePeriodSeconds: 0,
