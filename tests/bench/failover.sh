@@ -21,7 +21,8 @@ seconds_since() { awk -v ms=$(($(now_ms) - $1)) 'BEGIN {printf "%.1f", ms / 1000
 row() { printf '  %-58s %8s %6s  %s\n' "$1" "$([[ $2 == never ]] && echo never || or_unmeasured "$2")" "$3" "${4:-}"; }
 traffic_rows() { # label, then the arguments of watch_traffic
     local name seconds failed slow all rows
-    rows=$(watch_traffic "${@:2}") || rows=all
+    # The watch includes the time at which the API reports the failure.
+    rows=$(LEAST_SECONDS=$(sized 90 0) watch_traffic "${@:2}") || rows=all
     while read -r name seconds failed slow all _; do
         row "$1: $name (s)" "$seconds" 3 "$failed failed and $slow slow of $all requests"
     done <<<"$rows"
@@ -65,8 +66,16 @@ recover one
 traffic_rows "a frozen machine" one 120 freeze three
 recover three
 
-traffic_rows "two of three are off" three 60 silence one two
-began=$(now_ms)
-message=$(on three timeout 300 skiff kubectl get pods 2>&1 | tail -n 1)
-row "two of three are off: \`kubectl get\` ends (s)" "$(seconds_since "$began")" 15 "${message:0:110}"
+time_kubectl() {
+    local began message
+    began=$(now_ms)
+    message=$(on three timeout 300 skiff kubectl get pods 2>&1 | tail -n 1)
+    row "two of three are off: \`kubectl get\` ends (s)" "$(seconds_since "$began")" 15 "${message:0:110}"
+}
+silence_and_time_kubectl() {
+    silence one && silence "$1"
+    time_kubectl >"$MACHINES/kubectl" 2>/dev/null &
+}
+traffic_rows "two of three are off" three 90 silence_and_time_kubectl two
+eventually 300 test -s "$MACHINES/kubectl" && cat "$MACHINES/kubectl"
 for machine in one two; do revive "$machine"; done

@@ -1,9 +1,10 @@
-"""client.py READY-FILE SECONDS NAME=TARGET...: counts failed and slow requests after a fault.
+"""client.py READY-FILE LEAST MOST NAME=TARGET...: counts failed and slow requests after a fault.
 
 Each target gets 20 new connections a second. A target is http://ADDRESS, which is asked for the host web.test, or dns://ADDRESS.
-The client creates READY-FILE when it runs. The fault's time is when that file is deleted. It ends when all targets have been fine for
-three seconds, or SECONDS after the fault. For each it prints: the name, the seconds from the fault to the start of the last request that
-failed or took more than a second ("never" if they went on), the numbers of failed, slow and all requests, and the longest time of one.
+The client creates READY-FILE when it runs. The fault's time is when that file is deleted. It goes on for LEAST seconds, and then
+until all targets have been fine for three seconds, but no longer than MOST. For each it prints: the name, the seconds from the fault to
+the start of the last request that failed or took more than a second ("never" if they went on), the numbers of failed, slow and all
+requests, and the longest time of one.
 """
 import asyncio
 import os
@@ -50,7 +51,7 @@ def last_bad(results, fault):
     return max(bad + [fault])
 
 
-async def main(ready_file, seconds, *arguments):
+async def main(ready_file, least, most, *arguments):
     targets = dict(argument.split("=") for argument in arguments)
     results = {name: {} for name in targets}
     with open(ready_file, "w"):
@@ -58,8 +59,11 @@ async def main(ready_file, seconds, *arguments):
     while os.path.exists(ready_file):
         await asyncio.sleep(0.005)
     fault = time.monotonic()
+    earliest, deadline = fault + float(least), fault + float(most)
     tasks = []
-    while (now := time.monotonic()) < fault + float(seconds) and any(now < last_bad(r, fault) + SLOW + QUIET for r in results.values()):
+    while (now := time.monotonic()) < deadline:
+        if now > earliest and all(now > last_bad(found, fault) + SLOW + QUIET for found in results.values()):
+            break
         tasks += [asyncio.create_task(request(target, results[name])) for name, target in targets.items()]
         await asyncio.sleep(PERIOD)
     await asyncio.gather(*tasks)
@@ -68,7 +72,7 @@ async def main(ready_file, seconds, *arguments):
         failed = sum(not succeeded for succeeded, _ in found.values())
         slow = sum(succeeded and took > SLOW for succeeded, took in found.values())
         longest = max(took for _, took in found.values())
-        print(name, "never" if last > now - QUIET else f"{last - fault:.1f}", failed, slow, len(found), f"{longest:.1f}")
+        print(name, "never" if last > deadline - QUIET else f"{last - fault:.1f}", failed, slow, len(found), f"{longest:.1f}")
 
 
 asyncio.run(main(*sys.argv[1:]))

@@ -68,9 +68,10 @@ silence() { ip link set "to-$1" nomaster && freeze "$1"; }
 revive() { ip link set "to-$1" master lan192 && set_frozen "$1" 0; }
 
 # watch_traffic OBSERVER SECONDS FAULT MACHINE...: applies the fault, and prints what client.py has seen on the observer.
+# It ends early when the traffic is fine again, but not before LEAST_SECONDS.
 watch_traffic() {
     local ready=$MACHINES/client.ready machine client
-    nsenter --net="/run/netns/$1" "$PYTHON" -S tests/integration/machines/failover/client.py "$ready" "$2" \
+    nsenter --net="/run/netns/$1" "$PYTHON" -S tests/integration/machines/failover/client.py "$ready" "${LEAST_SECONDS:-0}" "$2" \
         Service=http://10.96.0.80 DNS=dns://10.96.0.10 "Ingress=http://${ADDRESS[$1]}" &
     client=$!
     eventually 20 test -e "$ready" && rm "$ready" || return
