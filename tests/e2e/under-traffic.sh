@@ -6,7 +6,9 @@
 . tests/tools/traffic.sh
 test_namespace e2e-under-traffic
 READINESS_MS=$((3000 * (PATIENCE + 1) / 2)) # probes of a busy machine take longer
+resume_proxy() { [ -z "${paused_proxy:-}" ] || on worker-1 kill -CONT "$paused_proxy"; }
 cleanup() {
+    resume_proxy
     deploy/host-start worker-2 >/dev/null 2>&1
     k delete ns "$NS" --wait=false >/dev/null 2>&1
     traffic_end
@@ -127,6 +129,9 @@ there=$(kn get pods -l app=lines --field-selector spec.nodeName=worker-2 -o json
 mac_addresses() { { on worker-2 ip -j link show eth0 && deploy/sandbox/network outside ip -j link show br0; } | jq -r '.[].address'; }
 macs=$(mac_addresses)
 start kept kept "$LINES_IP" 80 16 50
+# The clients' kube-proxy would avoid the node at once. It is paused, so that some attempts stay unanswered until the endpoints are gone.
+paused_proxy=$(component_pid worker-1 kube-proxy)
+on worker-1 kill -STOP "$paused_proxy"
 check "worker-2 is killed" deploy/host-stop --power-off worker-2
 # Connection tracking sends a source port to the endpoint that it had before, and busy clients reuse their ports within seconds.
 connects_from() { [ "$(on worker-1 curl -s -o /dev/null -w '%{num_connects}' --local-port "$1" --max-time "$PATIENCE" "http://$(bracketed "$LINES_IP")/")" = 1 ]; }
@@ -142,6 +147,7 @@ gone() { # namespace, Service
 check "its pods are endpoints no more" eventually 120 gone "$NS" lines
 check "nor those of the Ingress" eventually 30 gone ingress-nginx ingress-nginx-controller
 eventually 30 gone my-nest-app my-nest-app # what is behind the Ingress
+resume_proxy
 for port in "${unanswered[@]}"; do
     check "a source port that got no answer reaches a living pod" eventually 5 connects_from "$port"
 done
