@@ -4,11 +4,11 @@ set. It needs pngquant; the picture looks best with Debian's fonts-inter."""
 import argparse
 import subprocess
 
-from browser import Browser, page_server
-
 PICTURE = "docs/flow.png"
 
-argparse.ArgumentParser(description=__doc__).parse_args()  # answers --help
+argparse.ArgumentParser(description=__doc__).parse_args()  # answers --help, also without Selenium
+from browser import Browser, page_server  # noqa: E402
+
 with page_server() as address, Browser() as page:
     page.driver.get(address)
     page.wait_for_count(".host", 5)
