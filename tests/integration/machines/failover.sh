@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Three machines with systemd lose their power or freeze. Traffic and the controllers recover before Kubernetes would notice the failure.
-# suite: tier=full seconds=110 needs=machines,uninstrumented covers=kube-proxy/peers,addons/ingress-controller,common/client
+# suite: tier=full seconds=85 needs=machines,uninstrumented covers=kube-proxy/peers,addons/ingress-controller,common/client
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A floating address is checked before use, and can be added, changed and dropped. Following the advice of `skiff status` repairs it.
-# suite: tier=full seconds=90 needs=machines covers=tools/skiff/floating
+# suite: tier=full seconds=120 needs=machines covers=tools/skiff/floating
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

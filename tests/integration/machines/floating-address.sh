@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The floating address and the load balancer's addresses move to a control plane that works, with Debian's keepalived.
-# suite: tier=full seconds=90 needs=machines covers=tools/skiff/floating
+# suite: tier=full seconds=120 needs=machines covers=tools/skiff/floating
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # kube-proxy avoids nodes that are off or frozen, also without the API, and no others. Nothing here changes an EndpointSlice.
-# suite: tier=full seconds=75 covers=kube-proxy,common/network
+# suite: tier=full seconds=80 covers=kube-proxy,common/network
 . "$(dirname "$0")/../../lib.sh"
 . "$(dirname "$0")/pod-network/machines.sh"
 
