@@ -99,15 +99,23 @@ def require_progress(load: Load, replicas: int, seconds: float) -> None:
         report.violation("slow", str(error))
 
 
+def avoidances() -> set[str]:
+    lines = ((host, line) for host in HOSTS for line in (host.logs / "kube-proxy.log").read_text().splitlines())
+    return {f"{host.name}: {line}" for host, line in lines if "Avoiding a node" in line}
+
+
 def slow_down(load: Load, flushes: slowness.Flushes, seconds: float) -> None:
     for port in (PRIMARY_PORT, REPLICA_PORT):  # After a crash, PostgreSQL would flush a thousand files one by one.
         with load.database.cursor(port) as cursor:
             cursor.execute("ALTER SYSTEM SET recovery_init_sync_method = syncfs")
     before = retry(lambda: running(Client()))
+    avoided = avoidances()
     slowness.slow_down(flushes)
     require_progress(load, 4, seconds)
     for gone in sorted(before - retry(lambda: running(Client()))):
         report.violation("slow", f"{gone} did not survive the slowness")
+    for alarm in sorted(avoidances() - avoided):
+        report.violation("slow", f"a slow node lost its traffic, says {alarm}")
 
 
 def start_cold(load: Load, seconds: float) -> None:
