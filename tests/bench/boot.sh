@@ -7,17 +7,17 @@ if [ "${1:-}" != apart ]; then
     exit 1
 fi
 . tests/lib.sh
+. tests/bench/lib.sh
 . tests/tools/machines.sh
 . tests/tools/mishaps.sh
 row() { printf '  %-62s %8s %8s\n' "$@"; }
-seconds_since() { awk -v began="$1" -v now="$EPOCHREALTIME" 'BEGIN {printf "%.1f", now - began}'; }
 wait_for() { POLL=0.1 prerequisite "$*" eventually 30 "$@"; }
 answers() { curl -sf --noproxy '*' --max-time 0.5 "${ADDRESS[edge]}:$1"; }
 
 boot_after_power_cut() { # description, address
     local began
     cut_power edge
-    began=$EPOCHREALTIME
+    began=$(now_ms)
     boot_at edge "$2"
     wait_for answers 8000
     row "$1: a LoadBalancer Service answers (s)" "$(seconds_since "$began")" 15
@@ -33,7 +33,7 @@ echo "One machine after a power cut, counted from the start of systemd"
 row "" measured goal
 boot_after_power_cut "same address" 192.0.2.10
 boot_after_power_cut "new address" 192.0.2.11
-began=$EPOCHREALTIME
+began=$(now_ms)
 on edge systemctl --no-block poweroff
 wait_for is_off edge
 row "shutdown, with containers that ignore SIGTERM (s)" "$(seconds_since "$began")" ""

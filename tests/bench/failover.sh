@@ -17,7 +17,6 @@ fi
 . tests/integration/machines/failover/cluster.sh
 . tests/bench/failover_components.sh
 timing=$2
-seconds_since() { awk -v ms=$(($(now_ms) - $1)) 'BEGIN {printf "%.1f", ms / 1000}'; }
 row() { printf '  %-58s %8s %6s  %s\n' "$1" "$([[ $2 == never ]] && echo never || or_unmeasured "$2")" "$3" "${4:-}"; }
 traffic_rows() { # label, then the arguments of watch_traffic
     local name seconds failed slow all rows
@@ -73,9 +72,9 @@ time_kubectl() {
     row "two of three are off: \`kubectl get\` ends (s)" "$(seconds_since "$began")" 15 "${message:0:110}"
 }
 silence_and_time_kubectl() {
-    silence one && silence "$1"
+    silence one && silence two
     time_kubectl >"$MACHINES/kubectl" 2>/dev/null &
 }
-traffic_rows "two of three are off" three 90 silence_and_time_kubectl two
+traffic_rows "two of three are off" three 90 silence_and_time_kubectl
 eventually 300 test -s "$MACHINES/kubectl" && cat "$MACHINES/kubectl"
 for machine in one two; do revive "$machine"; done

@@ -48,7 +48,6 @@ measure() {
     wait
     row "the API, after $1 (s)" "$(<"$MACHINES/api")" 5
 }
-freeze() { set_frozen "$1" 1; }
 
 prepare_machines
 new_machine one 192.0.2.11

@@ -8,14 +8,13 @@ if [ "${1:-}" != apart ]; then
     exit 1
 fi
 . tests/lib.sh
+. tests/bench/lib.sh
 . tests/bench/figures.sh
 . tests/bench/cgroups.sh
 . tests/tools/machines.sh
 IDLE_SECONDS=${IDLE_SECONDS:-$(sized 60 1)}
 group=$MEMORY_ROOT/machine-edge
 row() { printf '  %-62s %8s %8s\n' "$1" "$([[ -z $1 ]] && echo "$2" || or_unmeasured "$2")" "$3"; }
-now_ms() { echo $(($(date +%s%N) / 1000000)); }
-seconds_since() { awk -v ms=$(($(now_ms) - $1)) 'BEGIN {printf "%.1f", ms / 1000}'; }
 cpu_us() {
     if [ -e "$group/cpu.stat" ]; then
         awk '$1 == "usage_usec" {print $2}' "$group/cpu.stat"

@@ -171,6 +171,7 @@ set_frozen() {
         echo "${states[$2]}" >"/sys/fs/cgroup/freezer/machine-$1/freezer.state"
     fi
 }
+freeze() { set_frozen "$1" 1; }
 
 on() { # machine, command...
     local pid

@@ -6,9 +6,10 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/tools/machines.sh
 . tests/integration/machines/failover/cluster.sh
 
-traffic_recovers() { lacks never watch_traffic "$1" 30 "${@:2}"; } # observer, fault, machines...
+traffic_recovers() { lacks never watch_traffic "$1" 30 "${@:2}"; } # observer, the command that causes the fault...
 node_is_ready() { output_matches '^True$' k get node "$1" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}'; }
 pods_of_web() { k get pods -l app=web -o 'jsonpath={.items[*].metadata.uid}'; }
+switch_off() { for machine; do cut_power "$machine"; done; }
 switch_on() { for machine; do power_on "$machine" || return; done; await_healthy; }
 
 prepare_machines
@@ -35,7 +36,7 @@ revive two
 prerequisite "it returns" await_healthy
 
 echo "-- two of three lose their power"
-check "the last one serves alone" traffic_recovers three cut_power one two
+check "the last one serves alone" traffic_recovers three switch_off one two
 check "kube-proxy is killed" on three systemctl kill --signal KILL skiff-kube-proxy
 check "it still avoids the others" eventually 30 output_matches '^two$' avoided_by three
 check_fails "kubectl says that there is no majority" 'majority' on three timeout $((60 * PATIENCE)) skiff kubectl get pods

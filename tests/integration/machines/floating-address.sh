@@ -56,7 +56,7 @@ for machine in one two; do on $machine systemctl stop skiff-floating-address; do
 recovers "the machine with the highest address takes over" output_matches '^three$' holders $FLOATING
 for machine in one two; do on $machine systemctl start skiff-floating-address; done
 prerequisite "the others take part again" stays_beside three two
-set_frozen three 1
+freeze three
 recovers "the address moves, and the frozen machine's kernel gives it up" has_left $FLOATING three
 recovers "it works" works
 holder=$(holders $FLOATING)

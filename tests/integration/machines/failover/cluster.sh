@@ -62,20 +62,19 @@ is_healthy() {
 }
 await_healthy() { eventually 150 is_healthy >/dev/null; }
 
-freeze() { set_frozen "$1" 1; }
 # To the others this is a power cut: the machine sends nothing more, not even the end of its connections.
 silence() { ip link set "to-$1" nomaster && freeze "$1"; }
 revive() { ip link set "to-$1" master lan192 && set_frozen "$1" 0; }
 
-# watch_traffic OBSERVER SECONDS FAULT MACHINE...: applies the fault, and prints what client.py has seen on the observer.
+# watch_traffic OBSERVER SECONDS COMMAND...: causes a fault with the command, and prints what client.py has seen on the observer.
 # It ends early when the traffic is fine again, but not before LEAST_SECONDS.
 watch_traffic() {
-    local ready=$MACHINES/client.ready machine client
+    local ready=$MACHINES/client.ready client
     nsenter --net="/run/netns/$1" "$PYTHON" -S tests/integration/machines/failover/client.py "$ready" "${LEAST_SECONDS:-0}" "$2" \
         Service=http://10.96.0.80 DNS=dns://10.96.0.10 "Ingress=http://${ADDRESS[$1]}" &
     client=$!
     eventually 20 test -e "$ready" && rm "$ready" || return
-    for machine in "${@:4}"; do "$3" "$machine" >&2; done
+    "${@:3}" >&2
     wait "$client"
 }
 
