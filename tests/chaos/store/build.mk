@@ -14,8 +14,8 @@ $(BUILD)/bin/store-checker: $(BUILD)/obj/$(STORE_CHAOS)/checker.o $(STORE_CHECK_
 	$(Q)$(CC) $(LDFLAGS_all) -o $@.$$$$ $^ $(call pkg_libs,$(PKGS_common)) $(LIBS_common) && mv -f $@.$$$$ $@
 $(BUILD)/tests/unit/store-chaos/test_check: $(STORE_CHAOS)/test_check.c $(STORE_CHECK_OBJS) $(BUILD)/lib/common.a
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(CFLAGS_all) $(CFLAGS_common) -MMD -MP -MT $@ -MF $@.d $(LDFLAGS_all) -o $@ $(filter %.c %.o %.a,$^) \
-	  $(call pkg_libs,check $(PKGS_common)) $(LIBS_common)
+	$(Q)$(CC) $(CFLAGS_all) $(CFLAGS_common) -MMD -MP -MT $@ -MF $@.d $(LDFLAGS_all) -o $@.$$$$ $(filter %.c %.o %.a,$^) \
+	  $(call pkg_libs,check $(PKGS_common)) $(LIBS_common) && mv -f $@.$$$$ $@
 
 .PHONY: store-chaos
 store-chaos: $(BUILD)/bin/store-workload $(BUILD)/bin/store-checker
