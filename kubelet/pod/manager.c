@@ -169,13 +169,18 @@ struct pod *pods_predecessor(struct pod *p)
     return found;
 }
 
-/* A new reference. Only the kubelet may say where a pod comes from: one from a file is critical, so it is never evicted. */
+void pod_drop_source(cJSON *pod)
+{
+    cJSON_DeleteItemFromObjectCaseSensitive(json_path(pod, "metadata.annotations"), "kubernetes.io/config.source");
+}
+
+/* A new reference. */
 static struct kube_object *without_source(const struct kube_object *pod)
 {
     if (!json_get(json_path(pod->json, "metadata.annotations"), "kubernetes.io/config.source"))
         return kube_object_ref((struct kube_object *)pod);
     cJSON *copy = json_dup(pod->json);
-    json_map_set_str(json_path(copy, "metadata.annotations"), "kubernetes.io/config.source", NULL);
+    pod_drop_source(copy);
     return kube_object_new(copy);
 }
 

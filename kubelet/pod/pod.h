@@ -220,7 +220,10 @@ pod_field_path(const struct pod_container_state *s); /* "spec.containers{app}", 
 
 /* --- all pods (manager.c) --- */
 void pods_handle_event(void *kubelet, enum informer_event event, const struct kube_object *old,
-                       const struct kube_object *new_object);  /* an informer_handler */
+                       const struct kube_object *new_object); /* an informer_handler */
+/* For a pod from the API. Only the kubelet may say where a pod comes from: one from a file is
+ * critical, so it is never evicted. */
+void pod_drop_source(cJSON *pod);
 struct pod *pods_find_uid(struct kubelet *k, const char *uid); /* a reference or NULL */
 struct pod *pods_find(struct kubelet *k, const char *ns, const char *name);
 void pods_forget(struct pod *p); /* when it is gone from the API and released */

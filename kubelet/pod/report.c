@@ -76,6 +76,8 @@ static void send_pod_status(void *arg)
         pod_step_summarize_status(status);
         /* The watch brings the new object as well; but what is computed next compares with it. */
         if (answer && strcmp(json_str_or(answer, "metadata.uid", ""), o->uid) == 0) {
+            if (!p->is_static)
+                pod_drop_source(answer);
             struct kube_object *fresh = kube_object_new(answer);
             answer = NULL;
             cleanup_free char *text = json_text(status);

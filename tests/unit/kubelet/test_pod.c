@@ -929,6 +929,7 @@ START_TEST(cannot_make_itself_critical_by_an_annotation)
     for (int i = 0; i < 2; i++) {
         change("metadata.generation", cJSON_CreateNumber(i + 1));
         tell(i ? INFORMER_UPDATED : INFORMER_ADDED);
+        wait_for("status.phase", "Running"); /* the answers to its status patches have the annotation too */
         cleanup_pod struct pod *p = pods_find(&k, "default", "web");
         pthread_mutex_lock(&p->lock);
         bool is_critical = pod_is_critical(p->object->json);
