@@ -78,6 +78,21 @@ bool meta_before_update(const struct write *w, cJSON *object, const cJSON *old, 
         api_error_conflict(err, w->r, w->name, why);
         return false;
     }
+    copy_field(meta, old_meta, "creationTimestamp");
+    json_remove(meta, "selfLink");
+    copy_field(meta, old_meta, "uid");
+    copy_field(meta, old_meta, "generation");
+    if (meta_deleting(old)) { /* else validation refuses them: only DELETE begins a deletion */
+        copy_field(meta, old_meta, "deletionTimestamp");
+        copy_field(meta, old_meta, "deletionGracePeriodSeconds");
+    }
+    return true;
+}
+
+bool meta_check_version(const struct write *w, cJSON *object, const cJSON *old, struct error **err)
+{
+    cJSON *meta = json_ensure_object(object, "metadata");
+    const cJSON *old_meta = json_get(old, "metadata");
     const char *version = json_str_or(meta, "resourceVersion", "");
     if ((!*version || !strcmp(version, "0")) && w->r->needs_resource_version) {
         cleanup_field_errors struct field_errors errors = {0};
@@ -91,15 +106,7 @@ bool meta_before_update(const struct write *w, cJSON *object, const cJSON *old, 
         api_error_conflict(err, w->r, w->name, API_OBJECT_MODIFIED);
         return false;
     }
-    copy_field(meta, old_meta, "creationTimestamp");
-    json_remove(meta, "selfLink");
-    copy_field(meta, old_meta, "uid");
     copy_field(meta, old_meta, "resourceVersion");
-    copy_field(meta, old_meta, "generation");
-    if (meta_deleting(old)) { /* else validation refuses them: only DELETE begins a deletion */
-        copy_field(meta, old_meta, "deletionTimestamp");
-        copy_field(meta, old_meta, "deletionGracePeriodSeconds");
-    }
     return true;
 }
 

@@ -103,7 +103,7 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, s
     cleanup_admission struct admission_request a;
     write_admission(w, ADMISSION_UPDATE, write_body_type(w), view ? view : object,
                     old_view ? old_view : old, &a);
-    if (!admit_mutating(u, &a, at, old, err))
+    if (!admit_mutating(u, &a, at, old, err) || !meta_check_version(w, *at, old, err))
         return false;
     object = *at;
     const struct subresource *sub = resource_subresource(r, u->sub);

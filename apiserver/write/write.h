@@ -64,6 +64,8 @@ bool meta_before_create(const struct write *w, cJSON *object, struct error **err
 /* Checks resourceVersion and uid against the stored object and carries over what the server alone
  * sets. */
 bool meta_before_update(const struct write *w, cJSON *object, const cJSON *old, struct error **err);
+/* Refuses a stale or missing resourceVersion. As in Kubernetes, it follows mutating admission. */
+bool meta_check_version(const struct write *w, cJSON *object, const cJSON *old, struct error **err);
 /* The generation after a change of what is wanted (all but metadata and status). */
 void meta_bump_generation(const struct resource *r, cJSON *object, const cJSON *old);
 

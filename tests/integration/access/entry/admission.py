@@ -188,6 +188,23 @@ def without_namespace_lifecycle():
         check("a terminating one takes pods", pod("kube-public").status, 201)
 
 
+def stale_updates():
+    def update(kind, version):
+        return ask(MAPS + "/x", {"metadata": {"name": "x", "resourceVersion": version, "labels": {"hook": kind}}}, "PUT").status
+
+    with server():
+        stale = ask(MAPS, {"metadata": {"name": "x"}}).body["metadata"]["resourceVersion"]
+        for kind in "Mutating", "Validating":
+            rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["UPDATE"], "resources": ["configmaps"]}
+            hook = {"name": "down.example.test", "admissionReviewVersions": ["v1"], "sideEffects": "None", "rules": [rule],
+                    "objectSelector": {"matchLabels": {"hook": kind}}, "clientConfig": {"url": "https://127.0.0.1:1/"}}
+            ask(f"/apis/admissionregistration.k8s.io/v1/{kind.lower()}webhookconfigurations", {"metadata": {"name": "x"}, "webhooks": [hook]})
+            wait_for(lambda: ask(MAPS + "/x?dryRun=All", {"metadata": {"labels": {"hook": kind}}}, "PATCH").status == 500)
+        update("none", stale)
+        check("a stale update reaches mutating webhooks", update("Mutating", stale), 500)
+        check("but no validating ones", update("Validating", stale), 409)
+
+
 def refusals():
     check_refused("mutually exclusive", "--admission-control=AlwaysAdmit", "--disable-admission-plugins=Priority")
     check_refused("no config specified", "--admission-control=ImagePolicyWebhook")
@@ -199,4 +216,4 @@ def refusals():
                   'configmaps "x" is forbidden: admission control is denying all modifications')
 
 
-SCENARIOS = [optional_plugins, provisioning_and_legacy_file, without_namespace_lifecycle, refusals]
+SCENARIOS = [optional_plugins, provisioning_and_legacy_file, without_namespace_lifecycle, stale_updates, refusals]
