@@ -135,6 +135,7 @@ static void kill_process(struct call *call)
         call_fail(call, TTRPC_FAILED_PRECONDITION, "process not created");
         return;
     }
+    p->was_signalled = true;
     /* To containerd it has a process, which as the first of its namespace heeds SIGKILL alone. */
     if (p->state == PROCESS_CREATED && !p->pid) {
         struct timespec now;

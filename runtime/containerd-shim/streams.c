@@ -22,6 +22,7 @@ static void close_all(int *fds)
 void streams_init(struct streams *s)
 {
     *s = (struct streams){.hold = {-1, -1, -1},
+                          .writers = {-1, -1, -1},
                           .given = {-1, -1, -1},
                           .ours = {-1, -1, -1},
                           .console = {.dir = -1, .socket = -1}};
@@ -40,6 +41,7 @@ void streams_free(struct streams *s)
     }
     console_close(&s->console);
     close_all(s->hold);
+    close_all(s->writers);
     close_all(s->given);
     close_all(s->ours);
     for (int i = 0; i < 3; i++)
@@ -75,7 +77,7 @@ bool streams_prepare(struct streams *s, const char *bundle, struct error **error
     }
     if (s->terminal)
         return console_listen(&s->console, bundle, error);
-    for (int i = 0; s->piped && i < 3; i++) {
+    for (int i = 0; i < (s->piped ? 3 : 1); i++) {
         int ends[2];
         if (!*s->path[i])
             continue;
@@ -166,12 +168,15 @@ bool streams_started(struct streams *s, bool ok, bool lasting, struct error **er
     close_all(s->given);
     if (ok && s->terminal) {
         ok = start_terminal(s, lasting, error);
-    } else if (ok && s->piped) {
+    } else if (ok) {
         start_pipes(s, lasting);
-    } else if (ok && lasting) {
-        for (int i = 1; i < 3; i++)
+        for (int i = 1; lasting && !s->piped && i < 3; i++)
             if (*s->path[i])
                 s->hold[i] = open(s->path[i], O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+        /* containerd ends an attach with input at the end of one output, and drops the rest of the
+         * other. */
+        for (int i = 1; lasting && *s->path[0] && i < 3; i++)
+            s->writers[i] = open(s->path[i], O_WRONLY | O_NONBLOCK | O_CLOEXEC);
     }
     console_close(&s->console);
     close_all(s->ours);
@@ -190,6 +195,11 @@ void streams_exited(struct streams *s)
     streams_close_input(s);
     if (s->tty)
         terminal_exited(s->tty);
+}
+
+void streams_end_output(struct streams *s)
+{
+    close_all(s->writers);
 }
 
 bool streams_read(const struct streams *s)

@@ -1,9 +1,9 @@
 /* Standard input, output and error of a process.
  *
- * containerd gives the names of FIFOs. The process gets them themselves: no byte passes through the
- * shim, and a flood of output waits in the kernel for containerd. The shim only holds ends that
- * keep them alive. Only where a security module would judge a FIFO by its path, pipes come between;
- * and terminals are copied. */
+ * containerd gives the names of FIFOs. The process writes its output to them directly, so a flood
+ * waits in the kernel for containerd, and the shim only holds ends that keep them alive. Pipes come
+ * between where a security module would judge a FIFO by its path, and always for the input: opening
+ * /dev/stdin would wait for ever on a FIFO whose writer has left. Terminals are copied. */
 #pragma once
 #include <stdbool.h>
 #include <sys/types.h>
@@ -19,6 +19,7 @@ struct streams {
     gid_t gid;
     bool lasting; /* the output survives containerd's end */
     int hold[3];
+    int writers[3];        /* keep the outputs from ending, until streams_end_output() */
     int given[3], ours[3]; /* ends of pipes, while the process starts; -1: none */
     struct console console;
     struct terminal *tty;
@@ -41,6 +42,7 @@ bool streams_enter(const struct streams *s, struct error **error);
 bool streams_started(struct streams *s, bool ok, bool lasting, struct error **error);
 void streams_close_input(struct streams *s);
 void streams_exited(struct streams *s);
+void streams_end_output(struct streams *s); /* when the exit is reported */
 /* Has containerd read all that was written? Known of lasting output alone; of other it is said to
  * be so. */
 bool streams_read(const struct streams *s);

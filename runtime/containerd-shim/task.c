@@ -10,8 +10,9 @@
 #include <string.h>
 #include <sys/wait.h>
 
-/* Who does not read within this time is not waited for: the pod could not go on. */
-enum { TELL_WITHIN_MS = 10000 };
+/* How long an exit waits for its output to be read. A paused attach holds that up, and is waited
+ * for unless the container is being stopped or has been killed. */
+enum { TELL_WITHIN_MS = 10000, TELL_OWN_EXIT_WITHIN_MS = 600000 };
 
 static struct container *containers; /* the loop's */
 
@@ -157,6 +158,7 @@ void process_tell_exit(struct process *p)
         return;
     p->told = true;
     timer_cancel(&p->tell);
+    streams_end_output(&p->streams);
     struct container *c = p->container;
     Shim__TaskExit event = SHIM__TASK_EXIT__INIT;
     event.container_id = c->id;
@@ -174,12 +176,12 @@ static void tell_when_read(struct timer *t)
 {
     struct process *p = (struct process *)((char *)t - offsetof(struct process, tell));
     enum { MOST_MS = 50 };
-    int64_t left = p->tell_by - time_monotonic_ms();
-    if (left <= 0 || streams_read(&p->streams)) {
+    int64_t passed = time_monotonic_ms() - p->exited_ms;
+    if (passed >= (p->was_signalled ? TELL_WITHIN_MS : TELL_OWN_EXIT_WITHIN_MS) ||
+        streams_read(&p->streams)) {
         process_tell_exit(p);
         return;
     }
-    int64_t passed = TELL_WITHIN_MS - left;
     timer_set(t, passed < 1 ? 1 : passed < MOST_MS ? (int)passed : MOST_MS);
 }
 
@@ -198,6 +200,7 @@ void process_exited(struct process *p, int wait_status, const struct timespec *a
     p->exited_at = *at;
     streams_exited(&p->streams);
     p->tell.fired = tell_when_read;
-    p->tell_by = time_monotonic_ms() + TELL_WITHIN_MS;
+    p->exited_ms = time_monotonic_ms();
+    p->was_signalled |= WIFSIGNALED(wait_status);
     tell_when_read(&p->tell);
 }

@@ -32,7 +32,8 @@ struct process {
      * hearing of it. */
     bool told;
     struct timer tell;
-    int64_t tell_by; /* monotonic ms */
+    int64_t exited_ms;  /* monotonic */
+    bool was_signalled; /* a Kill has come, also after its exit */
     struct streams streams;
     int spec; /* what to execute, as a file in memory; -1: none */
     /* A command of the runtime that works for this process, 0: none. Calls that come meanwhile wait

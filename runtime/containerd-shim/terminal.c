@@ -11,6 +11,7 @@ struct terminal {
     struct copy in;
     struct output out;
     struct timer hang_up;
+    bool has_exited;
 };
 
 /* Without a master the kernel ends the session with SIGHUP. */
@@ -27,7 +28,11 @@ static void hang_up(struct terminal *t)
 
 static void time_over(struct timer *timer)
 {
-    hang_up((struct terminal *)((char *)timer - offsetof(struct terminal, hang_up)));
+    struct terminal *t = (struct terminal *)((char *)timer - offsetof(struct terminal, hang_up));
+    if (t->has_exited && t->out.copy.waiting == &t->out.copy.to) /* the reader is slow */
+        timer_set(&t->hang_up, HANG_UP_MS);
+    else
+        hang_up(t);
 }
 
 static void output_ended(struct output *o)
@@ -69,6 +74,7 @@ void terminal_resize(struct terminal *t, unsigned width, unsigned height)
 
 void terminal_exited(struct terminal *t)
 {
+    t->has_exited = true;
     /* The copy ends with the session's last process; one that has left the session may hold the
      * terminal for longer. */
     if (t->master >= 0)
