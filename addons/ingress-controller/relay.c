@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/thread.h"
+#include "common/base/tcp.h"
 #include "common/base/timefmt.h"
 #include "common/http/httpd.h"
 #include "common/ingress/gateway.h"
@@ -68,8 +69,8 @@ static void *relay_connections(void *arg)
     struct relay *r = arg;
     struct epoll_event events[EVENTS];
     for (int64_t until; !(until = must_end_by(r)) || (r->streams && time_monotonic_ms() < until);) {
-        /* Only deadlines need a look when nothing has happened. */
-        int timeout_ms = r->waiting || until ? 1000 : -1;
+        /* Only deadlines and vanished peers need a look when nothing has happened. */
+        int timeout_ms = r->waiting || until ? 1000 : r->streams ? TCP_CHECK_PERIOD_MS : -1;
         int n =
             epoll_wait(r->epoll, events, EVENTS, r->paused_until_ms ? ACCEPT_PAUSE_MS : timeout_ms);
         if (r->paused_until_ms && r->paused_until_ms <= time_monotonic_ms())

@@ -33,6 +33,7 @@ struct relay {
     struct stream *streams; /* these are the thread's own */
     struct stream *over;    /* events of this round may still name them */
     size_t waiting;         /* streams with a deadline */
+    int64_t checked_ms;     /* when the streams were last checked for vanished peers */
     unsigned turn;
     int64_t paused_until_ms; /* 0 while listener_epoll is polled */
     atomic_bool avoided_changed;

@@ -1,16 +1,16 @@
 /* One connection through the relay. A stream reads the client's first bytes until
  * they show where it goes, connects there, and then copies both ways. What arrives is written to
  * the other side at once; only what that one does not take yet is kept, and nothing more is read
- * meanwhile. */
+ * meanwhile. A stream to an application that fails, also because this process dies, resets both of
+ * its connections; the answers of nginx show by themselves whether they are complete. */
 #include <errno.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/un.h>
 #include "common/base/mem.h"
+#include "common/base/tcp.h"
 #include "common/base/timefmt.h"
-#include "common/http/connection.h"
 #include "common/ingress/annotation_values.h"
 #include "common/json/json.h"
 #include "addons/ingress-controller/client_hello.h"
@@ -32,6 +32,7 @@ struct side {
     bool ended;            /* it sends no more */
     bool hung_up;          /* epoll would report it again and again */
     bool shut;             /* nor is it sent more */
+    bool refuses;          /* it has closed, but what it sent before is still to be read */
 };
 struct stream {
     struct stream *next, **link;
@@ -89,11 +90,19 @@ static void set_deadline(struct relay *r, struct stream *s, int64_t ms)
     s->deadline = ms ? time_monotonic_ms() + ms : 0;
 }
 
+/* As send(), but drops the bytes for a peer that has closed cleanly. */
+static ssize_t send_some(struct side *s, const char *bytes, size_t len)
+{
+    ssize_t n = send(s->fd, bytes, len, MSG_NOSIGNAL);
+    s->refuses |= n < 0 && errno == EPIPE;
+    return s->refuses ? (ssize_t)len : n;
+}
+
 /* Writes what a side has not taken yet; false: it is broken. */
 static bool flush(struct side *s)
 {
     while (s->sent < s->out.len) {
-        ssize_t n = send(s->fd, s->out.data + s->sent, s->out.len - s->sent, MSG_NOSIGNAL);
+        ssize_t n = send_some(s, s->out.data + s->sent, s->out.len - s->sent);
         if (n < 0)
             return errno == EAGAIN || errno == EINTR;
         s->sent += (size_t)n;
@@ -109,7 +118,7 @@ static bool send_to(struct side *to, const char *bytes, size_t len)
         return true;
     if (to->tls)
         return relay_tls_send(to->tls, bytes, len) && flush(to);
-    ssize_t taken = to->out.len ? 0 : send(to->fd, bytes, len, MSG_NOSIGNAL);
+    ssize_t taken = to->out.len ? 0 : send_some(to, bytes, len);
     if (taken < 0 && errno != EAGAIN && errno != EINTR)
         return false;
     if (taken < 0)
@@ -165,17 +174,31 @@ static void shut_side(struct side *s)
     }
 }
 
+/* Ends a stream in which all is said, unless a peer still has to read some of it. */
+static void end_if_delivered(struct relay *r, struct stream *s)
+{
+    forget_side(r, &s->client);
+    forget_side(r, &s->server);
+    if (tcp_has_unsent(s->client.fd) || tcp_has_unsent(s->server.fd))
+        return;
+    tcp_set_reset_on_close(s->client.fd, false);
+    tcp_set_reset_on_close(s->server.fd, false);
+    end_stream(r, s);
+}
+
 /* After bytes have moved: what each side is waited for now, and whether all is said. */
 static void update_stream(struct relay *r, struct stream *s)
 {
     struct side *sides[] = {&s->client, &s->server};
     if (!relay_tls_in_handshake(s->client.tls) && !relay_tls_in_handshake(s->server.tls))
         set_deadline(r, s, 0);
-    for (int i = 0; i < 2; i++)
+    for (int i = 0; i < 2; i++) {
+        sides[i]->ended |= sides[1 - i]->refuses;
         if (sides[i]->ended)
             shut_side(sides[1 - i]);
+    }
     if (s->client.shut && s->server.shut) {
-        end_stream(r, s);
+        end_if_delivered(r, s);
         return;
     }
     for (int i = 0; i < 2; i++) {
@@ -188,20 +211,12 @@ static void update_stream(struct relay *r, struct stream *s)
 
 /* --- to whom --- */
 
-/* Keepalive finds dead peers, but a live one may stop reading for as long as it likes. */
-static void set_socket_options(int fd)
-{
-    connection_socket_options(fd);
-    setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(unsigned){0}, sizeof(unsigned));
-}
-
 static int connect_to(const struct sockaddr *a, socklen_t length)
 {
     int fd = socket(a->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return -1;
-    if (a->sa_family != AF_UNIX)
-        connection_socket_options(fd);
+    tcp_allow_pauses(fd);
     if (connect(fd, a, length) == 0 || errno == EINPROGRESS)
         return fd;
     close(fd);
@@ -229,7 +244,7 @@ static int connect_to_endpoint(struct stream *s)
     while (fd < 0 && s->tries < cJSON_GetArraySize(endpoints))
         fd = relay_connect(cJSON_GetArrayItem(endpoints, s->tries++), SOCK_STREAM);
     if (fd >= 0)
-        set_socket_options(fd);
+        tcp_allow_pauses(fd);
     return fd;
 }
 
@@ -355,7 +370,7 @@ void stream_open(struct relay *r, const struct relay_listener *l, int fd)
     if (s->next)
         s->next->link = &s->next;
     r->streams = s;
-    set_socket_options(fd);
+    tcp_allow_pauses(fd);
     if (l->kind == LISTENER_TCP) {
         s->target = relay_target_of_route(r->document, relay_find_route(r->document, l->port, ""));
         struct address client = peer_of(s);
@@ -416,6 +431,8 @@ static void on_connected(struct relay *r, struct stream *s)
         return;
     }
     s->connected = true;
+    tcp_set_reset_on_close(s->client.fd, s->target != NULL);
+    tcp_set_reset_on_close(s->server.fd, s->target != NULL);
     set_deadline(r, s, START_MS);
     if (begin_relaying(s))
         update_stream(r, s);
@@ -441,7 +458,11 @@ void stream_handle_event(struct relay *r, struct side *side, uint32_t events)
         return;
     }
     side->hung_up = events & EPOLLHUP;
-    bool ok = !(events & EPOLLERR);
+    int problem = 0;
+    if (events & EPOLLERR)
+        getsockopt(side->fd, SOL_SOCKET, SO_ERROR, &problem, &(socklen_t){sizeof problem});
+    side->refuses |= problem == EPIPE;
+    bool ok = !problem || problem == EPIPE;
     if (ok && events & EPOLLOUT)
         ok = flush(side);
     if (ok && events & EPOLLIN && !side->ended)
@@ -472,9 +493,24 @@ void streams_leave_avoided(struct relay *r)
     }
 }
 
+static void check_peers(struct relay *r)
+{
+    for (struct stream *s = r->streams, *next; s; s = next) {
+        next = s->next;
+        tcp_abort_if_vanished(s->client.fd);
+        tcp_abort_if_vanished(s->server.fd);
+        if (s->client.shut && s->server.shut)
+            end_if_delivered(r, s);
+    }
+}
+
 void streams_sweep(struct relay *r, bool all)
 {
     int64_t now = time_monotonic_ms();
+    if (now - r->checked_ms >= TCP_CHECK_PERIOD_MS) {
+        r->checked_ms = now;
+        check_peers(r);
+    }
     for (struct stream *s = r->streams, *next; s && (all || r->waiting); s = next) {
         next = s->next;
         bool is_late = s->deadline && s->deadline < now;

@@ -1,8 +1,8 @@
 #include "tools/sandbox-relay/relay_tcp.h"
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdatomic.h>
 #include "common/base/mem.h"
+#include "common/base/tcp.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "tools/sandbox-relay/silent_nodes.h"
@@ -61,7 +61,7 @@ static struct pollfd awaited_event(const struct direction *d)
     return (struct pollfd){.fd = d->has_ended ? -1 : d->from, .events = POLLIN};
 }
 
-/* False if the sender has reset the connection. */
+/* False if either connection has been reset, or its peer has vanished. */
 static bool advance(struct direction *d)
 {
     if (d->sent == d->received) {
@@ -79,36 +79,38 @@ static bool advance(struct direction *d)
     ssize_t size = send(d->to, d->data + d->sent, d->received - d->sent, MSG_NOSIGNAL);
     if (size >= 0) {
         d->sent += (size_t)size;
-    } else if (errno != EAGAIN) { /* what the receiver wrote before it closed is still passed on */
+    } else if (errno == EPIPE) { /* what the receiver wrote before it closed is still passed on */
         d->sent = d->received;
         d->has_ended = true;
     }
-    return true;
+    return size >= 0 || errno == EAGAIN || errno == EPIPE;
 }
 
 static bool copy_both_ways(int client, int server)
 {
     struct direction both[] = {{.from = client, .to = server}, {.from = server, .to = client}};
     for (size_t i = 0; i < ARRAY_LEN(both); i++) {
-        setsockopt(both[i].to, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-        setsockopt(both[i].to, IPPROTO_TCP, TCP_KEEPIDLE, &(int){60}, sizeof(int));
-        setsockopt(both[i].to, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
+        tcp_allow_pauses(both[i].to);
+        tcp_set_reset_on_close(both[i].to, true); /* also if this process dies */
     }
-    while (!both[0].has_ended || !both[1].has_ended) {
+    while (!both[0].has_ended || !both[1].has_ended || tcp_has_unsent(client) ||
+           tcp_has_unsent(server)) {
         struct pollfd fds[] = {awaited_event(&both[0]), awaited_event(&both[1])};
-        if (poll(fds, ARRAY_LEN(fds), -1) < 0)
-            continue;
+        if (poll(fds, ARRAY_LEN(fds), TCP_CHECK_PERIOD_MS) == 0) {
+            tcp_abort_if_vanished(client);
+            tcp_abort_if_vanished(server);
+        }
         for (size_t i = 0; i < ARRAY_LEN(both); i++)
             if (fds[i].revents && !advance(&both[i]))
                 return false;
     }
+    tcp_set_reset_on_close(server, false);
     return true;
 }
 
 static void end_connection(struct tcp_connection *connection, bool has_failed)
 {
-    const struct linger reset = {.l_onoff = has_failed};
-    setsockopt(connection->client, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    tcp_set_reset_on_close(connection->client, has_failed);
     close(connection->client);
     free(connection);
     connections--;

@@ -13,6 +13,7 @@
 #include "common/http/httpd.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/tcp.h"
 #include "common/base/timefmt.h"
 #include "common/json/yaml.h"
 #include "common/tls/self_signed.h"
@@ -363,12 +364,11 @@ END_TEST
 
 START_TEST(an_unverified_backend_gets_nothing)
 {
-    cleanup_buf struct buf got = {0};
     cleanup_close int listener = server("127.0.0.1:9000"), front = connect_through_tls("b.test");
     send(front, "request", 7, MSG_NOSIGNAL); /* the relay may have closed already */
     cleanup_close int back = accepted(listener);
-    hear(back, 0, &got);
-    ck_assert_str_eq(buf_str(&got), "");
+    ck_assert_int_eq(poll(&(struct pollfd){.fd = back, .events = POLLIN}, 1, 20000), 1);
+    ck_assert_int_le(recv(back, &(char){0}, 1, 0), 0);
 }
 END_TEST
 
@@ -420,6 +420,22 @@ static void configure_route(const char *protocol, const char *endpoints)
     cleanup_json cJSON *document = yaml_to_json(text, strlen(text), NULL);
     ck_assert(relay_configure(relay, document, NULL));
 }
+
+START_TEST(a_reset_reaches_the_other_side)
+{
+    cleanup_close int listener = server("127.0.0.1:9000");
+    configure_route("TCP", "[[127.0.0.1, 9000]]");
+    int ends[2] = {client(20000), -1};
+    ends[1] = accepted(listener);
+    say(ends[_i], "half", 4);
+    heard(ends[1 - _i], "half");
+    tcp_set_reset_on_close(ends[_i], true);
+    close(ends[_i]);
+    ck_assert_int_eq(recv(ends[1 - _i], &(char){0}, 1, 0), -1);
+    ck_assert_int_eq(errno, ECONNRESET);
+    close(ends[1 - _i]);
+}
+END_TEST
 
 START_TEST(a_udp_client_leaves_a_lost_node)
 {
@@ -474,6 +490,7 @@ int main(void)
     tcase_add_test(t, tls_of_applications);
     tcase_add_test(t, the_next_endpoint_is_tried_after_a_timeout);
     tcase_add_test(t, a_connection_attempt_leaves_a_lost_node);
+    tcase_add_loop_test(t, a_reset_reaches_the_other_side, 0, 2);
     tcase_add_test(t, a_udp_client_leaves_a_lost_node);
     tcase_add_test(t, behind_a_load_balancer);
     tcase_add_test(t, accepting_pauses_without_descriptors);
