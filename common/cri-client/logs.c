@@ -5,6 +5,7 @@
 #include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/cri-client/log_rotation.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -196,15 +197,18 @@ void logs_tail(const char *path, int64_t lines, size_t max_bytes, struct buf *ou
 
 /* --- followers --- */
 
-/* Reads from *at to the end of the file; false when the reader left, the limit was reached or it was cancelled. */
+/* Reads from *at to the end of the file; false when the reader left, the limit was reached or it was cancelled, and with
+ * an error when the file cannot be read. */
 static bool pump(struct log_reader *r, int fd, off_t *at, struct log_filter *f, struct buf *rest,
-                 bool (*write_out)(void *, const void *, size_t), void *userdata)
+                 bool (*write_out)(void *, const void *, size_t), void *userdata, struct error **err)
 {
     for (;;) {
         if (log_reader_wait(r, 0, 0) & LOG_CANCELLED)
             return false;
         buf_reserve(rest, CHUNK);
         ssize_t n = read_at(fd, rest->data + rest->len, CHUNK, *at);
+        if (n < 0 && !fiber_is_cancelled())
+            error_setf(err, "failed to read the log file");
         if (n <= 0) {
             if (!rest->len) /* a follower may be idle for long */
                 buf_free(rest);
@@ -249,19 +253,19 @@ bool logs_read(struct log_reader *r, const char *path, const char *container_id,
     struct log_filter f = {.options = *o};
     cleanup_buf struct buf rest = {0};
     off_t at = log_tail_offset(fd, o->tail_lines);
-    if (!o->follow) {
-        pump(r, fd, &at, &f, &rest, write_out, userdata);
-        return true;
-    }
     enum { CLOSE_WAIT_MS = 500, RECHECK_MS = 5000 };
-    log_reader_watch(r, path, container_id);
-    bool ended = !still_running(userdata);
-    while (pump(r, fd, &at, &f, &rest, write_out, userdata)) {
+    if (o->follow)
+        log_reader_watch(r, path, container_id);
+    bool ended = !o->follow || !still_running(userdata);
+    struct error *failure = NULL;
+    while (pump(r, fd, &at, &f, &rest, write_out, userdata, &failure) && o->follow) {
         int next = was_rotated(fd, path) ? open_log(path) : -1;
+        if (next >= 0 && !log_rotation_find_next(fd, path, &next, &failure))
+            break;
         if (next >= 0) {
             /* A line may still be on its way into the old file: the runtime closes it when it has none left. */
             log_reader_wait(r, LOG_CLOSED | LOG_ENDED, ended ? 0 : CLOSE_WAIT_MS);
-            bool more = pump(r, fd, &at, &f, &rest, write_out, userdata);
+            bool more = pump(r, fd, &at, &f, &rest, write_out, userdata, &failure);
             close(fd);
             fd = next;
             at = 0;
@@ -277,5 +281,6 @@ bool logs_read(struct log_reader *r, const char *path, const char *container_id,
             ended = (events & LOG_ENDED) || (!(events & LOG_CHANGED) && !still_running(userdata));
         }
     }
-    return true;
+    error_move(err, failure);
+    return !failure;
 }

@@ -50,7 +50,7 @@ void logs_tail(const char *path, int64_t lines, size_t max_bytes, struct buf *ou
 /* Writes the log at path through write() (false: the reader left) until its end, or with follow
  * until the container has ended (logs_container_ended(), or still_running(), which is asked now and
  * then) or log_reader_cancel(). A reader serves one call, on a fiber or on a thread that may block.
- */
+ * Fails if a part of the log cannot be read. */
 bool logs_read(struct log_reader *r, const char *path, const char *container_id,
                const struct log_options *o, bool (*still_running)(void *userdata),
                bool (*write)(void *userdata, const void *p, size_t n), void *userdata,

@@ -239,6 +239,41 @@ START_TEST(following)
 }
 END_TEST
 
+/* While the reader is busy with the first file, the log is rotated twice. */
+static bool take_and_rotate(void *userdata, const void *p, size_t n)
+{
+    struct follower *f = userdata;
+    if (!f->got.len) {
+        ck_assert_int_eq(rename("0.log", "0.log.20260101-000001"), 0);
+        append("0.log.20260101-000002", "2026-01-01T00:00:02Z stdout F two\n");
+        append("0.log", "2026-01-01T00:00:03Z stdout F three\n");
+        ck_assert_int_eq(system(f->path), 0);
+    }
+    return take(f, p, n);
+}
+
+static bool has_ended(void *userdata)
+{
+    (void)userdata;
+    return false;
+}
+
+START_TEST(a_follower_that_is_behind_skips_nothing)
+{
+    static const char *const then[] = {"gzip 0.log.*1", "gzip 0.log.*", "rm 0.log.*1"};
+    char dir[] = "/tmp/skiff-logs-XXXXXX";
+    ck_assert(mkdtemp(dir) && chdir(dir) == 0);
+    append("0.log", "2026-01-01T00:00:01Z stdout F one\n");
+    struct follower f = {.path = then[_i], .lock = PTHREAD_MUTEX_INITIALIZER, .reader = log_reader_new()};
+    const struct log_options o = {.follow = true, .tail_lines = -1, .limit_bytes = -1};
+    ck_assert_int_eq(logs_read(f.reader, "./0.log", "c1", &o, has_ended, take_and_rotate, &f, NULL), _i == 0);
+    ck_assert_str_eq(buf_str(&f.got), _i == 0 ? "one\ntwo\nthree\n" : "one\n");
+    log_reader_free(f.reader);
+    buf_free(&f.got);
+    ck_assert(system("rm 0.log*") == 0 && rmdir(dir) == 0);
+}
+END_TEST
+
 /* Bytes that no runtime would write: nothing may break. */
 START_TEST(mutations)
 {
@@ -288,6 +323,7 @@ int main(void)
     tcase_add_test(t, lines);
     tcase_add_test(t, options);
     tcase_add_test(t, streams_apart);
+    tcase_add_loop_test(t, a_follower_that_is_behind_skips_nothing, 0, 3);
     tcase_add_test(t, tail);
     tcase_add_test(t, following);
     tcase_add_test(t, a_fifo_is_no_log);
