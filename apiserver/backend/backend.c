@@ -61,6 +61,8 @@ bool passage_exchange(struct passage *p, const struct backend *b, struct http_re
         p->end(p);
     if (!ok && fiber_is_cancelled())
         httpd_stream_cut_off(p->stream);
+    else if (!ok)
+        httpd_stream_fail(p->stream);
     httpd_stream_end(p->stream);
     return ok;
 }

@@ -27,7 +27,7 @@ struct passage {
     void (*end)(struct passage *p); /* may write the last bytes; or NULL */
 };
 /* http_exchange(), whose callbacks may start the client's answer and write to it. What was started
- * has been ended when this returns. */
+ * has been ended when this returns, with an error for the client if the exchange has failed. */
 bool passage_exchange(struct passage *p, const struct backend *b, struct http_request *q,
                       struct http_response *r, struct error **err);
 /* http: from api_answered(). type may be NULL. */

@@ -21,6 +21,7 @@
 #include "apiserver/tracing/writes.h"
 #include "apiserver/write/write.h"
 #include "common/client/lease_fence.h"
+#include "common/http/httpd_upload.h"
 #include "common/json/json_limits.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -381,12 +382,28 @@ static bool wants_body(struct httpd_request *http, void *userdata)
     return welcome;
 }
 
+/* Whether the body is only passed on to another server. */
+static bool is_passed_on(const struct api_request *req)
+{
+    return aggregator_takes(req) ||
+           (req->info.route == ROUTE_RESOURCE && !*req->info.group && same_text(req->info.subresource, "proxy"));
+}
+
+static bool streams_body(struct httpd_request *http, void *userdata)
+{
+    struct server_request *q = new_request(userdata, http);
+    bool streams = is_passed_on(&q->pub);
+    request_done(q);
+    return streams;
+}
+
 static bool check_body(const struct server_request *q, struct error **err)
 {
     if (q->too_large)
         error_set(err, 413, "RequestEntityTooLarge", "Request entity too large: limit is %zu",
                   MAX_BODY);
-    else if (httpd_body_unread(q->pub.http)) /* the right came while the request was queued */
+    else if (httpd_body_unread(q->pub.http) || /* the right came while the request was queued */
+             (httpd_has_upload(q->pub.http) && !is_passed_on(&q->pub))) /* or its APIService went */
         error_set(err, 503, "ServiceUnavailable", "the request's body was not read; try again");
     else
         return true;
@@ -511,6 +528,7 @@ bool server_start(struct api_server *s, const struct api_server_options *o, stru
         .idle_timeout_seconds = 180,
         .read_timeout_seconds = (unsigned)((o->request_timeout_ms + 999) / 1000),
         .wants_body = wants_body,
+        .streams_body = streams_body,
         .handler = on_request,
         .too_large = on_too_large,
         .userdata = s,

@@ -14,6 +14,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/path.h"
+#include "common/http/httpd_upload.h"
 #include "common/http/httpd_waiting.h"
 #include "common/http/tunnel.h"
 
@@ -51,7 +52,7 @@ static void pass_header(void *ctx, const char *name, const char *value)
     struct transfer *t = ctx;
     if (hop_by_hop(name) || is_for_us(name) || !strcasecmp(name, "Host") ||
         !strcasecmp(name, "Content-Length") || !strcasecmp(name, "Expect") ||
-        !strncasecmp(name, "X-Forwarded-", 12) ||
+        !strncasecmp(name, "X-Forwarded-", 12) || !strcasecmp(name, "Sec-WebSocket-Protocol") ||
         (t->route->withholds && t->route->withholds(t->passage.req, name)))
         return;
     http_add_header(&t->headers, name, value);
@@ -61,6 +62,11 @@ static void prepare_headers(struct transfer *t)
 {
     struct httpd_request *http = t->passage.req->http;
     httpd_headers_prefixed(http, "", pass_header, t);
+    tunnel_add_protocols(http, &t->headers);
+    if (tunnel_wanted(http)) {
+        http_add_header(&t->headers, "Connection", "Upgrade");
+        http_add_header(&t->headers, "Upgrade", httpd_header(http, "Upgrade"));
+    }
     if (t->route->headers)
         buf_adds(&t->headers, t->route->headers);
     const char *host = httpd_header(http, "Host"), *before = httpd_header(http, "X-Forwarded-For");
@@ -94,6 +100,20 @@ static void add_location(struct transfer *t, const char *value)
     httpd_add_header(http, "Location", rewritten);
 }
 
+/* The server adds its own Date, and its own Content-Type and Content-Length as start_answer() says. */
+static void pass_answer_headers(struct transfer *t, const struct http_response *r)
+{
+    for (const char *line = NULL; (line = http_next_header(r, line));) {
+        const char *value = strstr(line, ": ");
+        cleanup_free char *name = mem_strndup(line, (size_t)(value - line));
+        if (!strcasecmp(name, "Location"))
+            add_location(t, value + 2);
+        else if (!hop_by_hop(name) && strcasecmp(name, "Content-Length") && strcasecmp(name, "Content-Type") &&
+                 strcasecmp(name, "Date"))
+            httpd_add_header(t->passage.req->http, name, value + 2);
+    }
+}
+
 static bool start_answer(void *userdata, const struct http_response *r)
 {
     struct transfer *t = userdata;
@@ -104,23 +124,11 @@ static bool start_answer(void *userdata, const struct http_response *r)
         httpd_reply(api_answered(t->passage.req, 502), 502, "text/plain", why, sizeof why - 1);
         return false;
     }
-    const char *type = NULL;
-    bool encoded = false;
-    for (const char *line = NULL; (line = http_next_header(r, line));) {
-        const char *value = strstr(line, ": ");
-        cleanup_free char *name = mem_strndup(line, (size_t)(value - line));
-        value += 2;
-        if (hop_by_hop(name) || !strcasecmp(name, "Content-Length"))
-            continue;
-        encoded |= !strcasecmp(name, "Content-Encoding");
-        if (!strcasecmp(name, "Content-Type"))
-            type = value;
-        else if (!strcasecmp(name, "Location"))
-            add_location(t, value);
-        else
-            httpd_add_header(http, name, value);
-    }
-    t->is_page = type && !encoded && *t->links.prefix && !strncasecmp(type, "text/html", 9);
+    pass_answer_headers(t, r);
+    const char *type = http_header(r, "Content-Type"), *length = http_header(r, "Content-Length");
+    t->is_page = type && !http_header(r, "Content-Encoding") && *t->links.prefix && !strncasecmp(type, "text/html", 9);
+    if (length && !t->is_page && r->status != 204 && !http_header(r, "Transfer-Encoding"))
+        httpd_declare_length(http, length);
     http = api_answered(t->passage.req, r->status);
     if (t->no_body || r->status == 204 || r->status == 304)
         httpd_reply(http, r->status, type, "", 0);
@@ -157,6 +165,16 @@ static void reply_unreachable(struct api_request *req, const char *why)
     api_reply_error(req, err);
 }
 
+static void relay_upgraded(struct transfer *t, struct connection *server, const struct http_response *r)
+{
+    static const struct tunnel_relay_options options = {.passes_half_close = true};
+    const char *protocol = http_header(r, "Upgrade");
+    pass_answer_headers(t, r);
+    if (protocol)
+        httpd_add_header(t->passage.req->http, "Upgrade", protocol);
+    tunnel_relay(api_answered(t->passage.req, 101), server, &r->body, &options);
+}
+
 static void pass_request(struct api_request *req, const struct proxy_route *route, const char *path)
 {
     struct httpd_request *http = req->http;
@@ -171,36 +189,31 @@ static void pass_request(struct api_request *req, const struct proxy_route *rout
     size_t len = 0;
     cleanup_free char *body = httpd_take_body(http, &len);
     bool has_body = len || !strcmp(method, "POST") || !strcmp(method, "PUT") || !strcmp(method, "PATCH");
+    struct http_body_source source;
+    struct httpd_upload *upload = httpd_take_upload(http, &source);
+    struct connection *upgraded = NULL;
     struct http_request q = {.method = method,
                              .url = url,
                              .unix_socket = route->unix_socket,
                              .headers = buf_str(&t.headers),
-                             .body = !has_body ? NULL : len ? body : "",
+                             .body = !has_body || upload ? NULL : len ? body : "",
                              .body_len = len,
+                             .source = upload ? &source : NULL,
+                             .upgraded = tunnel_wanted(http) ? &upgraded : NULL,
                              .timeout_ms = route->timeout_ms,
+                             .body_resets_timeout = true,
                              .on_head = start_answer,
                              .on_body = pass_body,
                              .userdata = &t};
     cleanup_http_response struct http_response r = {0};
     cleanup_error struct error *err = NULL;
     passage_exchange(&t.passage, route->backend, &q, &r, &err);
-    if (req->http)
-        reply_unreachable(req, error_message(err));
+    httpd_upload_release(upload);
     buf_free(&t.headers);
-}
-
-static void pass_upgrade(struct api_request *req, const struct proxy_route *route, const char *path)
-{
-    cleanup_error struct error *failure = NULL;
-    struct tunnel_target to = {.server = route->server,
-                               .path = path,
-                               .tls = route->backend->tls,
-                               .headers = route->headers};
-    struct tunnel *t = tunnel_open(req->http, &to, &failure);
-    if (t)
-        tunnel_run(t, api_answered(req, tunnel_status(t)));
-    else
-        reply_unreachable(req, error_message(failure));
+    if (upgraded)
+        relay_upgraded(&t, upgraded, &r);
+    else if (req->http)
+        reply_unreachable(req, error_message(err));
 }
 
 void proxy_forward(struct api_request *req, const struct proxy_route *route)
@@ -215,10 +228,7 @@ void proxy_forward(struct api_request *req, const struct proxy_route *route)
         query_add_unambiguous(query, &target);
     else
         buf_adds(&target, query);
-    if (tunnel_wanted(req->http))
-        pass_upgrade(req, route, target.data);
-    else
-        pass_request(req, route, target.data);
+    pass_request(req, route, target.data);
 }
 
 /* Relative links in a page at "/" need the slash. */

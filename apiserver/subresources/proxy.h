@@ -22,14 +22,14 @@ bool proxy_address_allowed(const char *ip);
 /* Where a request is passed on to, and how. Strings are borrowed. */
 struct proxy_route {
     const char *server, *path; /* the path is not escaped; the request's query is added */
-    const char *unix_socket;   /* dialled instead of the server, or NULL; not for upgrades */
+    const char *unix_socket;   /* dialled instead of the server, or NULL */
     const struct backend *backend;
     const char
         *prefix; /* where the client sees the server's "/": links are led through it; or NULL */
     const char *headers; /* further lines, made by http_add_header; or NULL */
     /* Is this header of the client kept from the server? May be NULL. */
     bool (*withholds)(const struct api_request *req, const char *header);
-    int timeout_ms; /* for the whole answer; 0: none */
+    int timeout_ms; /* for the server to take or send the next part; 0: none */
     bool refuses_redirects;
     bool trusts_us; /* to have authorized the query, which it must therefore read as we do */
 };

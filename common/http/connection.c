@@ -20,6 +20,7 @@
 #include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/tls/read_ahead.h"
+#include "common/base/tcp.h"
 #include "common/base/timefmt.h"
 #include "common/http/proxy.h"
 #include "common/http/reverse.h"
@@ -98,7 +99,7 @@ struct connection {
     gnutls_session_t tls; /* NULL: plain */
     struct tls_credentials *credentials;
     char *authority;
-    bool offers_http2;
+    bool offers_http2, allows_pauses, is_broken;
     struct read_ahead ahead; /* for TLS */
     char *room;              /* where it is read to; there while somebody reads */
 };
@@ -162,22 +163,29 @@ enum connection_event connection_wait(const struct connection *c,
         return CONNECTION_TIMEOUT;
     struct pollfd p[2] = {{.fd = c->fd, .events = events[direction]},
                           {.fd = wake_fd, .events = POLLIN}};
-    int n = fiber_poll(p, wake_fd >= 0 ? 2 : 1, deadline_ms);
+    int n;
+    for (;;) {
+        int64_t check_ms = c->allows_pauses ? time_monotonic_ms() + TCP_CHECK_PERIOD_MS : INT64_MAX;
+        n = fiber_poll(p, wake_fd >= 0 ? 2 : 1, check_ms < deadline_ms ? check_ms : deadline_ms);
+        if (n || check_ms >= deadline_ms)
+            break;
+        tcp_abort_if_vanished(c->fd);
+    }
     if (fiber_is_cancelled() || (n > 0 && p[1].revents))
         return CONNECTION_WOKEN;
     return n ? CONNECTION_READY : CONNECTION_TIMEOUT;
 }
 
+void connection_allow_pauses(struct connection *c)
+{
+    c->allows_pauses = true;
+    tcp_allow_pauses(c->fd);
+}
+
 void connection_socket_options(int fd)
 {
-    /* The peer's kernel answers these probes, however slow its program is. */
-    int idle = 10, interval = 5, count = 3, on = 1;
     unsigned unacknowledged_ms = 30000;
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof interval);
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof count);
+    tcp_allow_pauses(fd);
     setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &unacknowledged_ms, sizeof unacknowledged_ms);
 }
 
@@ -478,22 +486,43 @@ struct connection *connection_open_unix(const char *path, int timeout_ms, int wa
     return c;
 }
 
+/* rc: a negative result of GnuTLS, or of the system call with errno. The kernel reports a reset
+ * only once, to a read or to a write. */
+static ssize_t classify_failure(struct connection *c, ssize_t rc)
+{
+    if (c->tls ? !gnutls_error_is_fatal((int)rc) : errno == EAGAIN || errno == EINTR)
+        return 0;
+    bool is_of_socket = !c->tls || rc == GNUTLS_E_PUSH_ERROR || rc == GNUTLS_E_PULL_ERROR;
+    if (is_of_socket || errno == ECONNRESET)
+        c->is_broken |= errno != EPIPE; /* which follows a clean end */
+    else /* many servers close without TLS' close_notify */
+        c->is_broken |= rc != GNUTLS_E_PREMATURE_TERMINATION && rc != GNUTLS_E_INVALID_SESSION;
+    return -1;
+}
+
 ssize_t connection_write(struct connection *c, const void *bytes, size_t len)
 {
-    if (!c->tls) {
-        ssize_t rc = send(c->fd, bytes, len, MSG_NOSIGNAL);
-        return rc < 0 && (errno == EAGAIN || errno == EINTR) ? 0 : rc;
-    }
-    ssize_t rc = gnutls_record_send(c->tls, bytes, len);
-    return rc < 0 ? (gnutls_error_is_fatal((int)rc) ? -1 : 0) : rc;
+    errno = 0;
+    ssize_t rc = c->tls ? gnutls_record_send(c->tls, bytes, len) : send(c->fd, bytes, len, MSG_NOSIGNAL);
+    return rc < 0 ? classify_failure(c, rc) : rc;
 }
 
 ssize_t connection_read(struct connection *c, void *bytes, size_t len)
 {
-    if (!c->tls) {
-        ssize_t rc = recv(c->fd, bytes, len, 0);
-        return rc < 0 && (errno == EAGAIN || errno == EINTR) ? 0 : rc ? rc : -1;
-    }
-    ssize_t rc = read_tls(c, bytes, len);
-    return rc < 0 ? (gnutls_error_is_fatal((int)rc) ? -1 : 0) : rc ? rc : -1;
+    errno = 0;
+    ssize_t rc = c->tls ? read_tls(c, bytes, len) : recv(c->fd, bytes, len, 0);
+    return rc < 0 ? classify_failure(c, rc) : rc ? rc : -1;
+}
+
+bool connection_is_broken(const struct connection *c)
+{
+    return c->is_broken;
+}
+
+bool connection_end_output(struct connection *c)
+{
+    if (c->tls && gnutls_bye(c->tls, GNUTLS_SHUT_WR) == GNUTLS_E_AGAIN)
+        return false;
+    shutdown(c->fd, SHUT_WR);
+    return true;
 }

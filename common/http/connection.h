@@ -49,6 +49,14 @@ int connection_fd(const struct connection *c);
 ssize_t connection_write(struct connection *c, const void *bytes, size_t len);
 /* Bytes got; 0: wait first; -1: ended or broken. */
 ssize_t connection_read(struct connection *c, void *bytes, size_t len);
+/* After -1: whether that was an error, such as a reset, and not the end of the server's data. */
+bool connection_is_broken(const struct connection *c);
+/* Tells the server that nothing more is sent. Returns false if it must be called again once the
+ * connection can be written. */
+bool connection_end_output(struct connection *c);
+/* Lets the server stop reading for any time. connection_wait() still notices one that has vanished;
+ * a caller that polls by itself calls tcp_abort_if_vanished(). */
+void connection_allow_pauses(struct connection *c);
 /* Has TLS read bytes ahead, of which polling the socket would not tell? */
 bool connection_has_input(const struct connection *c);
 enum connection_event { CONNECTION_READY, CONNECTION_TIMEOUT, CONNECTION_WOKEN };
@@ -59,8 +67,8 @@ enum connection_event connection_wait(const struct connection *c,
                                       enum connection_direction direction, int64_t deadline_ms,
                                       int wake_fd);
 void connection_close(struct connection *c);
-/* What every connection of ours gets: no delay, and a peer that vanished without a word is noticed
- * within half a minute. */
+/* The options of an outgoing connection: no delay, and it fails when the peer has vanished, or has
+ * not read, for half a minute. */
 void connection_socket_options(int fd);
 
 void connection_cleanup(struct connection **c);

@@ -9,6 +9,7 @@
 #include <sys/eventfd.h>
 #include "common/base/mem.h"
 #include "common/base/thread.h"
+#include "common/http/http2_options.h"
 
 enum {
     STREAM_WINDOW = 512 << 10,
@@ -115,6 +116,7 @@ static nghttp2_session *new_session(void)
     nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_closed);
     nghttp2_option_set_no_auto_window_update(option, 1);
+    http2_accept_padded_values(option);
     if (nghttp2_session_client_new2(&session, callbacks, NULL, option))
         abort();
     nghttp2_option_del(option);

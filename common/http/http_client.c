@@ -5,12 +5,14 @@
 #include "common/http/http_client.h"
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include "common/http/http_reader.h"
 #include "common/base/fiber.h"
 #include "common/base/mem.h"
+#include "common/base/tcp.h"
 #include "common/base/timefmt.h"
 
 #define READ_SIZE 8192                /* on the stack of a thread that mostly waits */
@@ -227,9 +229,11 @@ static bool write_head(struct buf *b, const struct http_request *q)
         buf_add(b, authority, (size_t)(q->url + origin - authority));
         buf_adds(b, "\r\n");
     }
-    if (q->body) {
+    if (q->source && q->source->length == HTTP_UNKNOWN_LENGTH) {
+        buf_adds(b, "Transfer-Encoding: chunked\r\n");
+    } else if (q->body || q->source) {
         buf_adds(b, "Content-Length: ");
-        buf_add_uint(b, q->body_len);
+        buf_add_uint(b, q->source ? (uint64_t)q->source->length : q->body_len);
         buf_adds(b, "\r\n");
     }
     if (q->headers)
@@ -315,13 +319,18 @@ static int on_headers_complete(http_reader *parser)
     return 0;
 }
 
+static void note_progress(struct exchange *x)
+{
+    if (x->q->body_resets_timeout && x->q->timeout_ms)
+        x->deadline_ms = time_monotonic_ms() + x->q->timeout_ms;
+}
+
 static int on_body(http_reader *parser, const char *p, size_t n)
 {
     struct exchange *x = parser->data;
     if (x->q->on_body) {
         x->stopped = !x->q->on_body(x->q->userdata, p, n);
-        if (x->q->body_resets_timeout && x->q->timeout_ms)
-            x->deadline_ms = time_monotonic_ms() + x->q->timeout_ms;
+        note_progress(x);
         return x->stopped ? -1 : 0;
     }
     size_t max = x->q->body_max ? x->q->body_max : BODY_MAX;
@@ -362,8 +371,13 @@ static bool parse_response_bytes(struct exchange *x, const char *bytes, size_t l
         return failed(x, HTTP_STOPPED, err, "request canceled");
     if (x->too_large)
         return failed(x, HTTP_TOO_LARGE, err, "http: response body too large");
-    if (x->complete && x->parser.status_code == 101)
-        return failed(x, HTTP_MALFORMED, err, "net/http: unexpected switching of protocols");
+    if (x->complete && x->parser.status_code == 101) {
+        if (!x->q->upgraded)
+            return failed(x, HTTP_MALFORMED, err, "net/http: unexpected switching of protocols");
+        x->r->status = 101;
+        x->keep = false;
+        buf_add(&x->r->body, bytes + used, len - used);
+    }
     if (x->complete) {
         x->keep = x->keep && used == len;
         return true;
@@ -388,6 +402,8 @@ static __attribute__((noinline)) bool read_some(struct exchange *x, bool *more, 
     char bytes[READ_SIZE];
     ssize_t n = connection_read(x->to, bytes, sizeof bytes);
     *more = n == sizeof bytes;
+    if (n < 0 && x->headers_done && connection_is_broken(x->to)) /* it is not the end of the body */
+        return failed(x, HTTP_BROKEN, err, "unexpected EOF");
     return n == 0 || parse_response_bytes(x, bytes, n < 0 ? 0 : (size_t)n, err);
 }
 
@@ -431,6 +447,41 @@ static bool send_bytes(struct exchange *x, const char *p, size_t len, bool *brok
     return true;
 }
 
+static bool wait_for_source(struct exchange *x, struct error **err)
+{
+    bool more;
+    if (!connection_has_input(x->to))
+        fiber_suspend(&(struct pollfd){.fd = connection_fd(x->to), .events = POLLIN}, 1,
+                      time_monotonic_ms() + TCP_CHECK_PERIOD_MS);
+    tcp_abort_if_vanished(connection_fd(x->to));
+    return read_some(x, &more, err);
+}
+
+/* As send_bytes(). */
+static bool send_from_source(struct exchange *x, bool *broken, struct error **err)
+{
+    const struct http_body_source *source = x->q->source;
+    bool is_chunked = source->length == HTTP_UNKNOWN_LENGTH;
+    cleanup_buf struct buf piece = {0};
+    for (enum http_body_state state = HTTP_BODY_GOES_ON; state == HTTP_BODY_GOES_ON && !*broken && !x->complete;) {
+        state = source->next(source->owner, &piece);
+        if (state == HTTP_BODY_BROKEN || !fiber_yield())
+            return failed(x, HTTP_STOPPED, err, "request canceled");
+        char size[20] = "";
+        if (is_chunked && piece.len) {
+            snprintf(size, sizeof size, "%zx\r\n", piece.len);
+            buf_adds(&piece, "\r\n");
+        }
+        if (is_chunked && state == HTTP_BODY_COMPLETE)
+            buf_adds(&piece, "0\r\n\r\n");
+        note_progress(x);
+        if (!send_bytes(x, size, strlen(size), broken, err) || !send_bytes(x, piece.data, piece.len, broken, err) ||
+            (!piece.len && state == HTTP_BODY_GOES_ON && !wait_for_source(x, err)))
+            return false;
+    }
+    return true;
+}
+
 /* Body and head in one write. */
 static bool goes_together(const struct http_request *q)
 {
@@ -446,7 +497,10 @@ static bool converse(struct exchange *x, struct buf *head, struct error **err)
     http_reader_start(&x->parser, HTTP_RESPONSE, x);
     if (q->may_send && !q->may_send(q->userdata))
         return failed(x, HTTP_STOPPED, err, "request canceled");
+    if (q->source || q->body_len > ONE_WRITE)
+        connection_allow_pauses(x->to);
     bool ok = send_bytes(x, head->data, head->len, &broken, err) &&
+              (!q->source || send_from_source(x, &broken, err)) &&
               (together || !q->body || send_bytes(x, q->body, q->body_len, &broken, err));
     bool early = x->complete || broken;
     /* An answer takes its time: to look for it before waiting would be in vain. */
@@ -505,7 +559,7 @@ bool http_exchange(struct http_client *c, const struct http_request *q, struct h
             r->failure = HTTP_MALFORMED;
             again = false;
         } else {
-            x.to = again ? NULL : take_idle(c, origin);
+            x.to = again || q->source ? NULL : take_idle(c, origin);
             bool kept = x.to != NULL;
             if (!kept)
                 x.to = dial(c, &x, &why);
@@ -515,7 +569,9 @@ bool http_exchange(struct http_client *c, const struct http_request *q, struct h
         }
         if (head.data)
             explicit_bzero(head.data, head.len); /* there may be a token in it */
-        if (ok && x.keep)
+        if (ok && r->status == 101)
+            *q->upgraded = x.to;
+        else if (ok && x.keep)
             give_idle(c, x.to, origin, generation);
         else
             connection_close(x.to);

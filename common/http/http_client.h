@@ -17,6 +17,17 @@ void http_client_free(struct http_client *c); /* NULL: none */
 /* Closes the idle connections. Those in use are closed when their request is over. */
 void http_client_drop_connections(struct http_client *c);
 
+enum { HTTP_UNKNOWN_LENGTH = -1 };
+enum http_body_state { HTTP_BODY_GOES_ON, HTTP_BODY_COMPLETE, HTTP_BODY_BROKEN };
+/* A request body that is sent while it arrives. For requests on a fiber. */
+struct http_body_source {
+    /* Replaces the content of `piece` by the next bytes, without waiting. If there are none yet,
+     * the source wakes the fiber when there are. */
+    enum http_body_state (*next)(void *owner, struct buf *piece);
+    void *owner;
+    int64_t length; /* or HTTP_UNKNOWN_LENGTH */
+};
+
 struct http_response;
 struct http_request {
     const char *method;
@@ -26,9 +37,13 @@ struct http_request {
                             and Host unless it is among them */
     const void *body;    /* NULL: none, not even an empty one */
     size_t body_len;
+    const struct http_body_source *source; /* in place of body; or NULL */
+    /* Not NULL: a 101 is accepted. The caller then gets the connection, and what came behind the
+     * answer's head as its body. on_head is not called for it. */
+    struct connection **upgraded;
     int connect_timeout_ms;   /* with TLS; 0: as timeout_ms */
     int timeout_ms;           /* for the whole; 0: none */
-    bool body_resets_timeout; /* with on_body: timeout_ms starts again with each part */
+    bool body_resets_timeout; /* timeout_ms starts again with each part of on_body or source */
     int wake_fd;              /* when it gets readable the request is given up; 0 or -1: none */
     size_t body_max;          /* a longer answer fails (without on_body); 0: 512 MB */
     bool repeatable;          /* may be sent twice without harm; GET, HEAD and OPTIONS always may */

@@ -16,15 +16,17 @@
 #include "common/http/httpd_http2.h"
 #include "common/base/accept.h"
 #include "common/base/mem.h"
+#include "common/base/tcp.h"
 #include "common/base/timefmt.h"
 #include "common/tls/tls_policy.h"
 
 #define CONNECTION_LIMIT 65536U
 #define ACCEPTS_MAX      64    /* at one go */
-#define SWEEP_MS         5000  /* how often silent clients are looked for, at least */
+#define SWEEP_MS         TCP_CHECK_PERIOD_MS /* how often silent clients are looked for, at least */
 #define GREETING_MS      10000 /* for the handshake */
 #define READ_SECONDS     60    /* for a request, unless the options say otherwise */
 #define LEAVE_MS         2000  /* until the client has gone too */
+#define READ_REST_MS     (4 * 3600 * 1000) /* the same after a stream, whose reader may pause */
 #define LAST_ANSWERS_MS  2000  /* a stop waits that long for clients to take their answers */
 
 static _Thread_local struct httpd_loop *own_loop; /* the I/O thread's */
@@ -95,6 +97,8 @@ static void look_at(struct httpd_loop *l, struct httpd_connection *c, uint32_t e
     events |= c->missed;
     c->missed = ours ? 0 : events;
     pthread_mutex_unlock(&c->mutex);
+    if (c->http1.response.upload)
+        http1_read_upload(c, events);
     if (ours && c->phase != HTTPD_CLOSED)
         httpd_step(c, events);
     httpd_budget_enforce(l);
@@ -157,6 +161,8 @@ static bool is_late(const struct httpd_connection *c, int64_t now)
 {
     int64_t silent_ms = now - c->active_ms;
     const struct httpd *h = c->loop->server;
+    if (c->has_streamed && (c->blocked || c->phase == HTTPD_LEAVING) && silent_ms <= READ_REST_MS)
+        return false;
     switch (c->phase) {
     case HTTPD_HANDSHAKE:
         return silent_ms > GREETING_MS;
@@ -191,10 +197,14 @@ static void close_late_among(struct httpd_connection *first, int64_t now)
         if (c->http2)
             http2_close_late_exchanges(c->http2, now);
         pthread_mutex_lock(&c->mutex);
-        bool end = is_ours(c) && (is_late(c, now) || must_end(c, now));
+        bool end = is_ours(c) && must_end(c, now), late = is_ours(c) && is_late(c, now);
         pthread_mutex_unlock(&c->mutex);
         if (end)
             httpd_close(c);
+        else if (late)
+            httpd_close_late(c);
+        else
+            tcp_abort_if_vanished(c->fd);
     }
 }
 

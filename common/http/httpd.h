@@ -46,6 +46,9 @@ struct httpd_options {
      * read? When not, the handler gets the request at once, without a body, and the connection ends
      * with the answer. NULL: every body is read. */
     bool (*wants_body)(struct httpd_request *req, void *userdata);
+    /* Asked next, if that body has an unknown length or exceeds max_body: shall the handler get the
+     * request at once, and read the body while it arrives (httpd_upload.h)? NULL: never. */
+    bool (*streams_body)(struct httpd_request *req, void *userdata);
     httpd_handler *handler;
     /* Writes the body of a 413 answer (Kubernetes wants a Status); NULL for a plain text. */
     void (*too_large)(struct httpd_request *req, void *userdata);
@@ -114,6 +117,9 @@ void httpd_note_authenticated(struct httpd_request *r);
 
 /* --- answers --- */
 void httpd_add_header(struct httpd_request *r, const char *name, const char *value);
+/* Adds Content-Length to the answer to a HEAD request, or to a stream that will have exactly that
+ * many bytes unless it fails. */
+void httpd_declare_length(struct httpd_request *r, const char *bytes);
 /* Copies the body. */
 void httpd_reply(struct httpd_request *r, int status, const char *content_type, const void *body,
                  size_t len);
@@ -169,6 +175,8 @@ bool httpd_stream_wait_below(struct httpd_stream *s, size_t bytes, int64_t until
 /* Shares without a copy; release(owner) is called once, also when it fails. */
 bool httpd_stream_write_shared(struct httpd_stream *s, const void *p, size_t n,
                                void (*release)(void *), void *owner);
+/* Makes the client see an error after what is queued. httpd_stream_end() must follow. */
+void httpd_stream_fail(struct httpd_stream *s);
 /* Ends the answer after what is queued and gives the handle up. Must be called exactly once per
  * stream, also after gone() was called. */
 void httpd_stream_end(struct httpd_stream *s);
@@ -184,5 +192,12 @@ enum { HTTPD_UPGRADE_LATER = -1, HTTPD_UPGRADE_OVER = -2 };
 ssize_t httpd_upgrade_read(struct httpd_upgrade *u, void *p, size_t max);
 ssize_t httpd_upgrade_write(struct httpd_upgrade *u, const void *p, size_t len);
 int httpd_upgrade_fd(const struct httpd_upgrade *u); /* to wait on, nothing else */
-/* Closes after what was written; waits a little for the client to do so first. Exactly once. */
+/* After HTTPD_UPGRADE_OVER: whether that was an error, and not the end of the client's data. */
+bool httpd_upgrade_is_broken(const struct httpd_upgrade *u);
+/* Tells the client that nothing more is sent. Returns false if it must be called again once the
+ * socket can be written. */
+bool httpd_upgrade_end_output(struct httpd_upgrade *u);
+/* One of these must be called, once. The first ends the connection cleanly, and the server keeps it
+ * until the client has read the rest. With the second, the client sees an error. */
 void httpd_upgrade_end(struct httpd_upgrade *u);
+void httpd_upgrade_abort(struct httpd_upgrade *u);

@@ -37,6 +37,12 @@ void httpd_add_header(struct httpd_request *r, const char *name, const char *val
     add_checked_field(r->response, name, strcspn(name, "\r\n"), value);
 }
 
+void httpd_declare_length(struct httpd_request *r, const char *bytes)
+{
+    httpd_add_header(r, "Content-Length", bytes);
+    r->declares_length = true;
+}
+
 static void add_date(struct httpd_response *response)
 {
     static _Thread_local char text[48];
@@ -69,10 +75,11 @@ void httpd_complete_response(struct httpd_request *r, int status, const char *co
     struct httpd_response *response = r->response;
     response->status = status;
     response->omits_body = !httpd_status_has_body(status) || strcmp(r->method, "HEAD") == 0;
+    response->has_length = r->declares_length;
     add_date(response);
     if (content_type)
         add_checked_field(response, "Content-Type", strlen("Content-Type"), content_type);
-    if (httpd_status_has_body(status) && !response->stream)
+    if (httpd_status_has_body(status) && !response->stream && !response->has_length)
         add_content_length(response);
     if (response->omits_body)
         httpd_body_clear(&response->body);
@@ -86,6 +93,7 @@ void httpd_response_clear(struct httpd_response *response)
 {
     buf_free(&response->fields);
     httpd_body_clear(&response->body);
+    httpd_upload_end(response, false);
     struct httpd_stream *stream = response->stream;
     response->stream = NULL;
     if (stream)

@@ -53,7 +53,11 @@ void httpd_note_authenticated(struct httpd_request *r)
 
 size_t httpd_request_bytes(const struct httpd_request *r)
 {
-    return HTTPD_REQUEST_BYTES + r->text.cap + r->header_count * sizeof *r->headers + r->body_cap;
+    size_t upload = !r->upload             ? 0
+                    : r->connection->http2 ? HTTP2_WINDOW_BYTES
+                                           : 2 * HTTP1_UPLOAD_BYTES;
+    return HTTPD_REQUEST_BYTES + r->text.cap + r->header_count * sizeof *r->headers + r->body_cap +
+           upload;
 }
 
 bool httpd_budget_charge(struct httpd_request *r)

@@ -10,9 +10,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/http/connection.h"
 #include "common/http/httpd_http2.h"
 #include "common/base/mem.h"
+#include "common/base/tcp.h"
 #include "common/base/timefmt.h"
 #include "common/tls/subject.h"
 #include "common/tls/tls_policy.h"
@@ -31,7 +31,7 @@ static ssize_t pull(gnutls_transport_ptr_t transport, void *out, size_t max)
     if (!c->ahead.len) {
         /* Who has an upgraded connection waits for the socket himself, and has no buffer of the
          * loop's. */
-        bool direct = c->phase == HTTPD_UPGRADED;
+        bool direct = c->is_upgraded;
         ssize_t n = -1;
         errno = EAGAIN;
         if (direct || !c->drained)
@@ -42,7 +42,7 @@ static ssize_t pull(gnutls_transport_ptr_t transport, void *out, size_t max)
         c->drained = is_drained(c, n, HTTPD_CIPHER);
         if (direct || n <= 0)
             return n;
-        if (c->phase == HTTPD_HANDSHAKE) {
+        if (!c->http1.is_duplex && c->phase == HTTPD_HANDSHAKE) {
             c->handshake_bytes += (size_t)n;
             httpd_budget_note_growth(c->loop, (size_t)n);
         }
@@ -266,7 +266,7 @@ struct httpd_connection *httpd_connection_new(struct httpd_loop *l, int fd,
         inet_ntop(AF_INET6, &in->sin6_addr, host, sizeof host);
         snprintf(c->peer.address, sizeof c->peer.address, "[%s]:%u", host, ntohs(in->sin6_port));
     }
-    connection_socket_options(fd);
+    tcp_allow_pauses(fd);
     if (l->server->files && !start_tls(c)) {
         c->fd = -1; /* the caller's */
         httpd_connection_free(c);
@@ -304,11 +304,37 @@ void httpd_say_goodbye(struct httpd_connection *c)
     shutdown(c->fd, SHUT_WR);
 }
 
+bool httpd_report_failure(struct httpd_connection *c)
+{
+    /* Load balancers pass an alert on, but turn a reset into a clean end. */
+    if (c->tls && !c->blocked &&
+        gnutls_alert_send(c->tls, GNUTLS_AL_FATAL, GNUTLS_A_INTERNAL_ERROR) == 0)
+        return shutdown(c->fd, SHUT_WR) == 0;
+    tcp_set_reset_on_close(c->fd, true);
+    return false;
+}
+
+void httpd_close_late(struct httpd_connection *c)
+{
+    if (!c->has_streamed || c->blocked || c->phase == HTTPD_LEAVING) {
+        httpd_close(c);
+        return;
+    }
+    if (c->http2)
+        http2_end(c); /* it has no exchanges */
+    else
+        httpd_say_goodbye(c);
+    c->active_ms = time_monotonic_ms();
+    httpd_hand_back(c, HTTPD_LEAVING, true);
+}
+
 void httpd_close(struct httpd_connection *c)
 {
     bool has_handlers = c->http2 && !http2_end(c);
     if (c->phase == HTTPD_READING)
         httpd_say_goodbye(c);
+    else if (c->phase == HTTPD_STREAMING && !c->http1.chunked)
+        httpd_report_failure(c);
     httpd_forget_client(c);
     if (c->fd >= 0)
         close(c->fd); /* now: its number may come again, so nobody must find it here any more */

@@ -2,6 +2,7 @@
  * goes to the handler together with its request. Bytes that follow the request are kept for the
  * next one, or for an upgrade. */
 #include <string.h>
+#include <sys/epoll.h>
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/http/httpd_internal.h"
@@ -13,6 +14,7 @@ static int on_begin(http_reader *parser)
     struct httpd_connection *c = parser->data;
     c->http1.request = httpd_request_new(&c->http1.response);
     c->active_ms = time_monotonic_ms();
+    c->has_streamed = false;
     return 0;
 }
 
@@ -32,7 +34,7 @@ static int on_url(http_reader *parser, const char *p, size_t n)
 static int on_header_name(http_reader *parser, const char *p, size_t n)
 {
     struct httpd_request *r = ((struct httpd_connection *)parser->data)->http1.request;
-    if (r->headers)
+    if (!r || r->headers)
         return 0; /* trailers */
     /* http_parser allows a space. A proxy might read such a name otherwise (RFC 9112 section 5.1).
      */
@@ -49,7 +51,7 @@ static int on_header_name(http_reader *parser, const char *p, size_t n)
 static int on_header_value(http_reader *parser, const char *p, size_t n)
 {
     struct httpd_request *r = ((struct httpd_connection *)parser->data)->http1.request;
-    if (r->headers)
+    if (!r || r->headers)
         return 0;
     if (!r->in_value)
         buf_addc(&r->text, 0);
@@ -82,7 +84,12 @@ static int on_headers(http_reader *parser)
 
 static int on_body(http_reader *parser, const char *data, size_t n)
 {
-    struct httpd_request *r = ((struct httpd_connection *)parser->data)->http1.request;
+    struct http1_state *state = &((struct httpd_connection *)parser->data)->http1;
+    if (state->response.upload) {
+        httpd_upload_add(state->response.upload, data, n);
+        return 0;
+    }
+    struct httpd_request *r = state->request;
     httpd_request_add_body(r, data, n);
     return r->discarded > HTTPD_DISCARD_MAX ? -1 : 0;
 }
@@ -90,6 +97,9 @@ static int on_body(http_reader *parser, const char *data, size_t n)
 static int on_complete(http_reader *parser)
 {
     struct httpd_connection *c = parser->data;
+    httpd_upload_end(&c->http1.response, true);
+    if (c->http1.is_duplex)
+        return http_reader_pause(parser);
     c->http1.arrived = true;
     c->http1.keep = http_reader_keeps_alive(parser);
     return http_reader_pause(parser); /* what follows is the next request's, or a tunnel's */
@@ -113,7 +123,11 @@ static void hand_over(struct httpd_connection *c)
     c->http1.keep &= c->http1.arrived && !r->unsent && !httpd_peer_must_reconnect(&c->peer);
     c->http1.request = NULL;
     c->http1.arrived = false;
-    http_reader_start(&c->http1.parser, HTTP_REQUEST, c);
+    c->http1.is_duplex = c->http1.response.upload != NULL;
+    if (c->http1.is_duplex)
+        httpd_look(c);
+    else
+        http_reader_start(&c->http1.parser, HTTP_REQUEST, c);
     httpd_keep_input(c);
     pthread_mutex_lock(&c->mutex);
     c->phase = HTTPD_HANDED;
@@ -135,9 +149,10 @@ static bool parse(struct httpd_connection *c, const char *bytes, size_t len)
         return true;
     }
     if (!http_reader_error(&c->http1.parser) && used == len)
-        return r && r->headers && !httpd_request_admit_body(r);
+        return r && r->headers && (!httpd_request_admit_body(r) || r->upload);
     if (!r)
         r = c->http1.request = httpd_request_new(&c->http1.response);
+    httpd_upload_end(&c->http1.response, false);
     r->refusal = r->text.len > HTTPD_HEAD_MAX ? 431 : 400;
     return true;
 }
@@ -166,4 +181,27 @@ void http1_read_request(struct httpd_connection *c)
     }
     httpd_keep_input(c);
     httpd_look(c);
+}
+
+void http1_read_upload(struct httpd_connection *c, uint32_t events)
+{
+    struct httpd_response *response = &c->http1.response;
+    if (events & (EPOLLIN | EPOLLRDHUP | EPOLLHUP | EPOLLERR))
+        c->drained = false;
+    c->ended |= (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
+    for (int reads = 0;
+         response->upload && httpd_upload_queued(response->upload) < HTTP1_UPLOAD_BYTES; reads++) {
+        if (reads == READS_MAX) {
+            httpd_look(c);
+            break;
+        }
+        ssize_t n = httpd_receive(c, c->loop->plain, HTTPD_RECORD);
+        if (n == 0)
+            break;
+        if (n > 0)
+            http_reader_feed(&c->http1.parser, &settings, c->loop->plain, (size_t)n);
+        if (n < 0 || http_reader_error(&c->http1.parser))
+            httpd_upload_end(response, false);
+    }
+    httpd_keep_input(c);
 }

@@ -55,6 +55,11 @@ void http1_print_fields(struct httpd_response *response, struct buf *out)
     buf_free(&response->fields);
 }
 
+static bool sends_chunks(const struct http1_state *state)
+{
+    return state->chunked && !state->response.has_length;
+}
+
 static void prepare_response(struct httpd_response *response)
 {
     struct http1_state *state = &response->connection->http1;
@@ -65,7 +70,7 @@ static void prepare_response(struct httpd_response *response)
     print_status_line(response->status, &state->head);
     if (response->stream && !state->chunked)
         state->keep = false; /* the end of the connection is the end of the body */
-    else if (response->stream && httpd_status_has_body(response->status))
+    else if (response->stream && sends_chunks(state) && httpd_status_has_body(response->status))
         buf_adds(&state->head, "Transfer-Encoding: chunked\r\n");
     if (!state->keep)
         buf_adds(&state->head, "Connection: close\r\n");
@@ -115,6 +120,8 @@ static void finish_response(struct httpd_connection *c)
         httpd_hand_back(c, HTTPD_READING, httpd_has_input(c));
         return;
     }
+    if (c->http1.is_duplex)
+        httpd_upload_end(&c->http1.response, false);
     httpd_say_goodbye(c);
     httpd_hand_back(c, HTTPD_LEAVING, true);
 }
@@ -139,7 +146,7 @@ enum { CHUNK_HEAD = 6, CHUNK_TAIL = 2, CHUNK_MAX = 0x3ff0 };
 
 static bool send_chunk(struct httpd_connection *c, char *record, size_t n)
 {
-    if (!c->http1.chunked)
+    if (!sends_chunks(&c->http1))
         return httpd_send(c, record + CHUNK_HEAD, n);
     static const char digits[] = "0123456789abcdef";
     for (int i = 0; i < 4; i++)
@@ -153,7 +160,8 @@ static bool send_chunk(struct httpd_connection *c, char *record, size_t n)
 static void finish_stream(struct httpd_connection *c)
 {
     httpd_response_clear(&c->http1.response);
-    if (c->http1.chunked && !c->http1.response.omits_body)
+    c->has_streamed = true;
+    if (sends_chunks(&c->http1) && !c->http1.response.omits_body)
         buf_adds(&c->http1.head, "0\r\n\r\n");
     http1_continue_response(c);
 }
@@ -190,7 +198,7 @@ static void send_response(struct httpd_response *response)
     struct httpd_connection *c = response->connection;
     if (response->stream)
         httpd_hand_back(c, HTTPD_STREAMING, true);
-    else if (httpd_on_thread_of(c) || (!busy && !response->body.fill))
+    else if (httpd_on_thread_of(c) || (!busy && !response->body.fill && !c->http1.is_duplex))
         http1_continue_response(c);
     else /* fill() needs the I/O thread's buffer */
         httpd_hand_back(c, HTTPD_SENDING, true);

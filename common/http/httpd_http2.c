@@ -2,6 +2,7 @@
  * from nghttp2 while the socket takes them, so a slow client holds its responses back at their
  * source. */
 #include "common/http/http2_limits.h"
+#include "common/http/http2_options.h"
 #include "common/http/httpd_http2.h"
 #include <string.h>
 #include "common/base/mem.h"
@@ -9,7 +10,6 @@
 
 enum {
     STREAMS_MAX = 1000,
-    WINDOW_BYTES = 1 << 20,
     TURN_MAX = 64, /* records read or sent before other clients have their turn */
 };
 
@@ -32,16 +32,18 @@ void http2_start(struct httpd_connection *c)
         abort(); /* out of memory */
     http2_request_callbacks(callbacks);
     nghttp2_option_set_no_closed_streams(option, 1);
+    nghttp2_option_set_no_auto_window_update(option, 1);
+    http2_accept_padded_values(option);
     if (nghttp2_session_server_new2(&s->nghttp2, callbacks, s, option))
         abort();
     nghttp2_option_del(option);
     nghttp2_session_callbacks_del(callbacks);
     const nghttp2_settings_entry settings[] = {
         {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, streams_max()},
-        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW_BYTES},
+        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, HTTP2_WINDOW_BYTES},
     };
     nghttp2_submit_settings(s->nghttp2, NGHTTP2_FLAG_NONE, settings, ARRAY_LEN(settings));
-    nghttp2_session_set_local_window_size(s->nghttp2, NGHTTP2_FLAG_NONE, 0, WINDOW_BYTES);
+    nghttp2_session_set_local_window_size(s->nghttp2, NGHTTP2_FLAG_NONE, 0, HTTP2_WINDOW_BYTES);
     c->phase = HTTPD_HTTP2;
 }
 

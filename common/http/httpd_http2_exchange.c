@@ -77,6 +77,8 @@ static bool unschedule(struct http2_exchange *x)
     if (!x->id)
         httpd_note_abandoned(&x->response);
     pthread_mutex_unlock(&s->connection->mutex);
+    if (!x->id)
+        httpd_upload_end(&x->response, false);
     return is_ours;
 }
 
@@ -110,7 +112,13 @@ bool http2_run_ready(struct http2_session *s)
     for (struct http2_exchange *x; (x = first_ready(s)); turns--) {
         if (!turns)
             return true;
-        if (!unschedule(x))
+        bool is_ours = unschedule(x);
+        if (x->response.upload) {
+            size_t used = httpd_upload_collect_used(x->response.upload);
+            nghttp2_session_consume_stream(s->nghttp2, x->id, used);
+            s->has_output = true;
+        }
+        if (!is_ours)
             continue;
         if (x->id && x->state == EXCHANGE_RECEIVING)
             http2_await_body(x);

@@ -51,6 +51,17 @@ static void add_header(struct httpd_request *r, const char *name, const char *va
     r->header_count++;
 }
 
+/* Whitespace around a value is not part of it, as in HTTP/1.1. */
+static void add_trimmed_header(struct httpd_request *r, const char *name, const char *value,
+                               size_t len)
+{
+    size_t begin = strspn(value, " \t"), end = len;
+    while (end > begin && strchr(" \t", value[end - 1]))
+        end--;
+    add_header(r, name, value + begin);
+    r->text.len -= len - end;
+}
+
 static void set_method(struct http2_exchange *x, const char *method, size_t len)
 {
     if (len < sizeof x->method)
@@ -81,7 +92,7 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
     else if (strcmp(name, "cookie") == 0) /* clients split it (RFC 9113 section 8.2.3) */
         buf_printf(&x->cookies, "%s%s", x->cookies.len ? "; " : "", value);
     else if (*name != ':')
-        add_header(r, name, value);
+        add_trimmed_header(r, name, value, value_len);
     return 0;
 }
 
@@ -100,8 +111,12 @@ static void finish_headers(struct http2_exchange *x)
 static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *userdata)
 {
     (void)userdata;
-    struct http2_exchange *x = receiving(session, frame->hd.stream_id);
+    struct http2_exchange *x = exchange_of(session, frame->hd.stream_id);
     if (!x || (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA))
+        return 0;
+    if (frame->hd.flags & NGHTTP2_FLAG_END_STREAM)
+        httpd_upload_end(&x->response, true);
+    if (!x->request)
         return 0;
     bool is_first = !x->request->headers;
     if (is_first)
@@ -118,6 +133,11 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const ui
 {
     (void)flags, (void)userdata;
     struct http2_exchange *x = exchange_of(session, id);
+    /* An upload that waits for its handler holds back only its own stream. */
+    nghttp2_session_consume_connection(session, len);
+    if (x && x->response.upload && httpd_upload_add(x->response.upload, (const char *)data, len))
+        return 0;
+    nghttp2_session_consume_stream(session, id, len);
     if (!x)
         return 0;
     /* The rest of a refused body is dropped. The stream could be reset instead (RFC 9113 section
@@ -157,11 +177,12 @@ void http2_request_callbacks(nghttp2_session_callbacks *callbacks)
 void http2_await_body(struct http2_exchange *x)
 {
     static const nghttp2_nv go_on = {(uint8_t *)":status", (uint8_t *)"100", 7, 3, 0};
-    if (!httpd_request_admit_body(x->request)) {
-        http2_hand_over(x);
-    } else if (httpd_request_expects_continue(x->request)) {
+    bool is_wanted = httpd_request_admit_body(x->request);
+    if (is_wanted && httpd_request_expects_continue(x->request)) {
         nghttp2_submit_headers(x->session->nghttp2, NGHTTP2_FLAG_NONE, x->id, NULL, &go_on, 1,
                                NULL);
         x->session->has_output = true;
     }
+    if (!is_wanted || x->request->upload)
+        http2_hand_over(x);
 }

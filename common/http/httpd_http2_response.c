@@ -77,6 +77,7 @@ bool http2_respond(struct http2_exchange *x)
     } else {
         x->state = EXCHANGE_SENDING;
         x->active_ms = time_monotonic_ms();
+        x->session->connection->has_streamed |= x->response.stream != NULL;
         if (x->response.is_dropped || !submit_response(x))
             return false;
         buf_free(&x->response.fields);

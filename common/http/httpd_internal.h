@@ -5,6 +5,7 @@
  *   httpd_request.c      requests, and the rules for them that hold in both protocols
  *   httpd_answer.c       the same for responses (httpd_response.h)
  *   httpd_stream.c       streams of unknown length    httpd_messages.c   the same as a WebSocket
+ *   httpd_upload.c       request bodies that a handler reads while they arrive
  *   httpd_upgrade.c      connections that become tunnels
  *   httpd_waiting.c      handlers that wait for another server
  *   httpd_budget.c       the limit on the memory that all clients hold together
@@ -93,6 +94,7 @@ struct http1_state {
     struct httpd_request *request; /* while it arrives */
     bool arrived;                  /* it is complete */
     bool keep;                     /* the connection stays open after the response */
+    bool is_duplex;                /* the I/O thread reads an upload, so it alone may send */
     bool chunked;                  /* the client knows HTTP/1.1 */
     struct httpd_response response;
     struct buf head; /* of the response, printed, and followed by its body if that is small */
@@ -123,7 +125,9 @@ struct httpd_connection {
     bool drained;      /* nothing to read until an event says so */
     bool ended;   /* the client sends no more: after its last bytes there is the end to be read */
     bool blocked; /* the client takes no more now; what was given to send is kept */
-    bool more;    /* what is given to send now is followed by more: no need to hurry */
+    bool is_upgraded;
+    bool has_streamed;       /* the client may take any time to read what has been sent */
+    bool more;               /* what is given to send now is followed by more: no need to hurry */
     struct read_ahead ahead; /* for TLS; in the loop's buffer until it is kept */
     struct buf unsent;       /* without TLS, which keeps that itself */
     struct buf unparsed;     /* read, belongs to the next request */
@@ -188,9 +192,11 @@ struct httpd_request {
     char *query_memory;
     char *body;
     size_t body_len, body_cap;
-    size_t discarded; /* of a body that is too large or refused */
-    size_t charged;   /* its part of handled_bytes */
+    struct httpd_upload *upload; /* in place of the body, until the handler takes it */
+    size_t discarded;            /* of a body that is too large or refused */
+    size_t charged;              /* its part of handled_bytes */
     bool too_large;
+    bool declares_length;      /* httpd_declare_length() */
     bool judged;               /* whether its body is wanted */
     bool unsent;               /* a body that we don't want is not read */
     const char *replaced_type; /* Content-Type of a replaced body */
@@ -234,6 +240,11 @@ bool httpd_has_input(const struct httpd_connection *c);
 void httpd_keep_input(struct httpd_connection *c);
 /* Nothing more will be sent. */
 void httpd_say_goodbye(struct httpd_connection *c);
+/* Shows the client that the data is incomplete, where the protocol above TLS cannot. Returns false
+ * if that happens only when the socket is closed. */
+bool httpd_report_failure(struct httpd_connection *c);
+/* Ends a connection whose time is up. After a stream, the client may still read the rest. */
+void httpd_close_late(struct httpd_connection *c);
 
 /* --- httpd_request.c --- */
 struct httpd_request *httpd_request_new(struct httpd_response *response);
@@ -275,6 +286,8 @@ void httpd_complete_response(struct httpd_request *r, int status, const char *co
 /* --- httpd_http1_request.c --- */
 /* Reads until a request is complete, and dispatches it. */
 void http1_read_request(struct httpd_connection *c);
+/* Reads as much of an upload as it has room for, also while a handler has the connection. */
+void http1_read_upload(struct httpd_connection *c, uint32_t events);
 
 /* --- httpd_http1_response.c --- */
 extern const struct httpd_protocol http1_protocol;
@@ -283,6 +296,18 @@ void http1_print_fields(struct httpd_response *response, struct buf *out);
 /* Send as much as the client takes: of a response of known length, or of a stream. */
 void http1_continue_response(struct httpd_connection *c);
 void http1_continue_stream(struct httpd_connection *c);
+
+/* --- httpd_upload.c: for the I/O thread --- */
+enum { HTTP1_UPLOAD_BYTES = 64 << 10, HTTP2_WINDOW_BYTES = 1 << 20 };
+/* Turns the request's body into an upload. */
+void httpd_upload_start(struct httpd_request *r, int64_t length);
+/* Returns false if the bytes were dropped, because the handler has released the upload. */
+bool httpd_upload_add(struct httpd_upload *u, const char *bytes, size_t len);
+size_t httpd_upload_queued(struct httpd_upload *u);
+/* The bytes of httpd_upload_add() that have been used or dropped since the last call. */
+size_t httpd_upload_collect_used(struct httpd_upload *u);
+/* Nothing more arrives for the response's upload, if it has one. */
+void httpd_upload_end(struct httpd_response *response, bool is_complete);
 
 /* --- httpd_upgrade.c --- */
 /* Ends all and waits until their owners let go. */
@@ -309,8 +334,9 @@ struct httpd_stream {
     size_t queued, max_queued, chunk_count;
     uint64_t sent;
     struct httpd_reader reader;
-    bool ended; /* by the owner */
-    bool dead;  /* cut off, hung up, or the server stops */
+    bool ended;  /* by the owner */
+    bool failed; /* and the data is incomplete */
+    bool dead;   /* cut off, hung up, or the server stops */
     bool telling;
     pthread_t teller;
     void (*gone)(void *);
@@ -324,7 +350,8 @@ struct httpd_stream *httpd_stream_new(size_t max_queued, void (*gone)(void *), v
 /* All that is queued; with the mutex held. */
 struct chunk *httpd_stream_take(struct httpd_stream *s);
 void httpd_chunks_free(struct chunk *c);
-/* Moves queued bytes; -1 if the stream has been cut off. *finished: no more will follow. */
+/* Moves queued bytes; -1 if the stream has been cut off or has failed. *finished: no more will
+ * follow. */
 ssize_t httpd_stream_read(struct httpd_stream *s, char *out, size_t max, bool *finished);
 /* For a sender that cannot read because its client takes nothing. */
 bool httpd_stream_is_cut_off(struct httpd_stream *s);

@@ -9,7 +9,7 @@
 #include "common/base/mem.h"
 #include "common/http/websocket.h"
 
-enum { AHEAD_MAX = 64 * 1024, STATUS_NORMAL = 1000 };
+enum { AHEAD_MAX = 64 * 1024, STATUS_NORMAL = 1000, STATUS_ERROR = 1011 };
 
 struct sender {
     struct httpd_stream *stream;
@@ -63,7 +63,7 @@ static void take_chunks(struct sender *x)
     pthread_mutex_lock(&s->mutex);
     x->over |= s->dead;
     struct chunk *all = full ? NULL : httpd_stream_take(s);
-    bool ended = s->ended && !full;
+    bool ended = s->ended && !full, failed = s->failed;
     if (all)
         fiber_cond_broadcast(&s->told);
     pthread_mutex_unlock(&s->mutex);
@@ -72,7 +72,7 @@ static void take_chunks(struct sender *x)
     httpd_chunks_free(all);
     if (ended) {
         x->closing = true;
-        websocket_close_frame(&x->out, STATUS_NORMAL);
+        websocket_close_frame(&x->out, failed ? STATUS_ERROR : STATUS_NORMAL);
     }
 }
 
@@ -149,7 +149,9 @@ static void run_sender(void *arg)
     buf_free(&x.message);
     buf_free(&x.out);
     httpd_stream_over(s); /* before the end of the upgrade, for which a stopping server waits */
-    if (u)
+    if (u && x.over && !x.client.closed)
+        httpd_upgrade_abort(u);
+    else if (u)
         httpd_upgrade_end(u);
 }
 

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "common/http/httpd_internal.h"
+#include "common/http/httpd_upload.h"
 #include "common/http/httpd_waiting.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -164,10 +165,16 @@ bool httpd_request_admit_body(struct httpd_request *r)
     r->judged = true;
     const struct httpd_options *o = &r->connection->loop->server->options;
     bool wanted = !o->wants_body || o->wants_body(r, o->userdata);
+    const char *declared = httpd_header(r, "Content-Length");
+    int64_t length = declared ? strtoll(declared, NULL, 10) : HTTP_UNKNOWN_LENGTH;
+    bool fits = declared && (uint64_t)length <= o->max_body;
+    if (wanted && !fits && !r->too_large && !r->refusal && !httpd_header(r, "Upgrade") &&
+        o->streams_body && o->streams_body(r, o->userdata)) {
+        httpd_upload_start(r, length);
+        return true;
+    }
     /* A body that is too large is refused before it is sent, when the client asks first. */
-    const char *length =
-        httpd_request_expects_continue(r) ? httpd_header(r, "Content-Length") : NULL;
-    if (wanted && (!length || strtoull(length, NULL, 10) <= o->max_body))
+    if (wanted && (fits || !declared || !httpd_request_expects_continue(r)))
         return true;
     httpd_request_drop_body(r);
     r->too_large = wanted;
@@ -183,6 +190,7 @@ void httpd_request_free(struct httpd_request *r)
         httpd_leave_budget(r);
     if (r->response->abandoned)
         httpd_on_abandoned(r, NULL, NULL);
+    httpd_upload_release(r->upload);
     buf_free(&r->text);
     free(r->headers);
     free(r->decoded);

@@ -26,9 +26,11 @@ struct httpd_response {
     int status;
     bool is_dropped;
     bool omits_body;   /* because of the status, or of the method HEAD */
+    bool has_length;   /* the handler has added Content-Length */
     struct buf fields; /* read them with httpd_next_field() */
     struct httpd_body body;
     struct httpd_stream *stream; /* the body, if its length is unknown */
+    struct httpd_upload *upload; /* the request's body, while it arrives; the I/O thread's */
     /* Under the connection's mutex; see httpd_on_abandoned(). */
     bool is_abandoned;
     void (*abandoned)(void *userdata);
@@ -41,7 +43,8 @@ struct httpd_protocol {
     void (*prepare)(struct httpd_response *response);
     /* The caller must not touch the response afterwards. */
     void (*send)(struct httpd_response *response);
-    /* The stream has new bytes or has ended. Called with the stream's mutex held. */
+    /* The stream has new bytes or has ended, or the upload has room. Called with the mutex of the
+     * stream or the upload held. */
     void (*wake)(struct httpd_response *response);
 };
 

@@ -92,8 +92,8 @@ ssize_t httpd_stream_read(struct httpd_stream *s, char *out, size_t max, bool *f
 {
     struct chunk *done = NULL;
     pthread_mutex_lock(&s->mutex);
-    ssize_t n = s->dead ? -1 : (ssize_t)take_bytes(s, out, max, &done);
-    *finished = s->ended && !s->head;
+    ssize_t n = s->dead || (s->failed && !s->head) ? -1 : (ssize_t)take_bytes(s, out, max, &done);
+    *finished = s->ended && !s->failed && !s->head;
     pthread_mutex_unlock(&s->mutex);
     httpd_chunks_free(done);
     return n;
@@ -244,6 +244,13 @@ bool httpd_stream_write_shared(struct httpd_stream *s, const void *p, size_t n,
     struct chunk *c = mem_alloc(sizeof *c);
     *c = (struct chunk){.data = p, .len = n, .release = release, .owner = owner};
     return enqueue(s, c);
+}
+
+void httpd_stream_fail(struct httpd_stream *s)
+{
+    pthread_mutex_lock(&s->mutex);
+    s->failed = true;
+    pthread_mutex_unlock(&s->mutex);
 }
 
 void httpd_stream_end(struct httpd_stream *s)

@@ -1,6 +1,6 @@
 /* Protocol upgrades (WebSocket, SPDY): the connection leaves the I/O thread's epoll set, and its
- * new owner sends the 101 and whatever follows. At the end the I/O thread gets it back, to close
- * it. A stopping server shuts these sockets down and waits for their owners. */
+ * new owner sends the 101 and whatever follows. At the end the I/O thread gets it back, and closes
+ * it after the client. A stopping server shuts these sockets down and waits for their owners. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -13,15 +13,15 @@
 #include "common/base/timefmt.h"
 #include "common/http/reverse.h"
 
-/* These free the thread of a client that has stopped reading. */
-enum { HEAD_TIMEOUT_MS = 10000, GOODBYE_MS = 2000 };
+/* Frees the thread of a client that has stopped reading. */
+enum { HEAD_TIMEOUT_MS = 10000 };
 
 struct httpd_upgrade {
     struct httpd *server;
     struct httpd_connection *connection;
     struct httpd_upgrade *next, **link; /* among the server's, under its mutex */
     int fd;
-    bool failed;
+    bool failed, is_broken, has_ended_output;
 };
 
 /* --- bytes --- */
@@ -38,6 +38,10 @@ static ssize_t classify_io_result(struct httpd_upgrade *u, ssize_t n)
     bool later = u->connection->tls ? !gnutls_error_is_fatal((int)n)
                                     : errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
     u->failed |= !later;
+    /* Many clients close without TLS' close_notify, and EPIPE follows a clean end. */
+    bool is_end = errno == EPIPE || (errno != ECONNRESET && (n == GNUTLS_E_PREMATURE_TERMINATION ||
+                                                             n == GNUTLS_E_INVALID_SESSION));
+    u->is_broken |= !later && !is_end;
     return later ? HTTPD_UPGRADE_LATER : HTTPD_UPGRADE_OVER;
 }
 
@@ -58,6 +62,7 @@ ssize_t httpd_upgrade_read(struct httpd_upgrade *u, void *p, size_t max)
     struct httpd_connection *c = u->connection;
     if (c->unparsed.len)
         return (ssize_t)read_early(&c->unparsed, p, max);
+    errno = 0;
     ssize_t n = classify_io_result(u, c->tls ? gnutls_record_recv(c->tls, p, max)
                                              : recv(u->fd, p, max, MSG_DONTWAIT));
     return n ? n : HTTPD_UPGRADE_OVER;
@@ -66,8 +71,14 @@ ssize_t httpd_upgrade_read(struct httpd_upgrade *u, void *p, size_t max)
 ssize_t httpd_upgrade_write(struct httpd_upgrade *u, const void *p, size_t len)
 {
     gnutls_session_t tls = u->connection->tls;
+    errno = 0;
     return classify_io_result(u, tls ? gnutls_record_send(tls, p, len)
                                      : send(u->fd, p, len, MSG_DONTWAIT | MSG_NOSIGNAL));
+}
+
+bool httpd_upgrade_is_broken(const struct httpd_upgrade *u)
+{
+    return u->is_broken;
 }
 
 static bool wait_for(int fd, short events, int64_t deadline)
@@ -96,6 +107,7 @@ static void take_connection(struct httpd_connection *c)
     epoll_ctl(c->loop->epoll, EPOLL_CTL_DEL, c->fd, NULL);
     pthread_mutex_lock(&c->mutex);
     c->phase = HTTPD_UPGRADED;
+    c->is_upgraded = true;
     pthread_mutex_unlock(&c->mutex);
 }
 
@@ -126,30 +138,26 @@ struct httpd_upgrade *httpd_upgrade(struct httpd_request *r)
     httpd_answered(h); /* a stop need not wait for more, it can end it now */
     if (write_all(u, head.data, head.len, time_monotonic_ms() + HEAD_TIMEOUT_MS))
         return u;
-    httpd_upgrade_end(u);
+    httpd_upgrade_abort(u);
     return NULL;
 }
 
 /* --- end --- */
 
-/* Closing while bytes of the client's are unread would reset the connection, and the client might
- * lose what it has not read yet: so wait for it to close first. */
-static void say_goodbye(struct httpd_upgrade *u)
+bool httpd_upgrade_end_output(struct httpd_upgrade *u)
 {
-    if (u->failed)
-        return;
-    httpd_say_goodbye(u->connection);
-    int64_t deadline = time_monotonic_ms() + GOODBYE_MS;
-    char unread[4096];
-    while (wait_for(u->fd, POLLIN, deadline))
-        if (recv(u->fd, unread, sizeof unread, MSG_DONTWAIT) <= 0)
-            break;
+    gnutls_session_t tls = u->connection->tls;
+    if (u->has_ended_output || u->failed)
+        return true;
+    if (tls && gnutls_bye(tls, GNUTLS_SHUT_WR) == GNUTLS_E_AGAIN)
+        return false;
+    shutdown(u->fd, SHUT_WR);
+    return u->has_ended_output = true;
 }
 
-void httpd_upgrade_end(struct httpd_upgrade *u)
+static void give_back(struct httpd_upgrade *u, enum httpd_phase phase)
 {
     struct httpd *h = u->server;
-    say_goodbye(u);
     /* httpd_upgrades_stop must not see the socket once it may be closed. */
     pthread_mutex_lock(&h->mutex);
     *u->link = u->next;
@@ -158,16 +166,38 @@ void httpd_upgrade_end(struct httpd_upgrade *u)
     if (!h->upgrades)
         pthread_cond_broadcast(&h->idle);
     pthread_mutex_unlock(&h->mutex);
-    httpd_hand_back(u->connection, HTTPD_BROKEN,
-                    true); /* the server lives until its connections are closed */
+    httpd_hand_back(u->connection, phase, true); /* the server lives until its connections are closed */
     free(u);
+}
+
+/* A closed socket answers the client's next byte with a reset, and drops what it has not sent. So
+ * the client closes first, unless the end could not be sent. */
+static void close_after_client(struct httpd_upgrade *u, bool is_end_sent)
+{
+    struct httpd_connection *c = u->connection;
+    struct epoll_event event = {.events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data.ptr = c};
+    bool waits = is_end_sent && epoll_ctl(c->loop->epoll, EPOLL_CTL_ADD, u->fd, &event) == 0;
+    c->has_streamed = true;
+    c->active_ms = time_monotonic_ms();
+    give_back(u, waits ? HTTPD_LEAVING : HTTPD_BROKEN);
+}
+
+void httpd_upgrade_end(struct httpd_upgrade *u)
+{
+    while (!httpd_upgrade_end_output(u) && wait_for(u->fd, POLLOUT, INT64_MAX))
+        ;
+    close_after_client(u, u->has_ended_output);
+}
+
+void httpd_upgrade_abort(struct httpd_upgrade *u)
+{
+    close_after_client(u, httpd_report_failure(u->connection));
 }
 
 int httpd_upgrade_detach(struct httpd_upgrade *u)
 {
     int fd = fcntl(u->fd, F_DUPFD_CLOEXEC, 0);
-    u->failed = true; /* so that the socket is not shut down */
-    httpd_upgrade_end(u);
+    give_back(u, HTTPD_BROKEN);
     return fd;
 }
 

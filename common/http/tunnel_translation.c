@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "common/base/mem.h"
+#include "common/base/timefmt.h"
 #include "common/http/websocket.h"
 #include "common/http/spdy.h"
 
@@ -18,6 +19,7 @@ static const char translation_channels[] = "v5.channel.k8s.io";
 
 enum channel { STDIN, STDOUT, STDERR, STATUS, RESIZE, CHANNELS, CLOSE = 255 };
 enum { NONE = SPDY_STREAMS_MAX, STATUS_MAX = 64 * 1024, CLOSE_NORMAL = 1000, CLOSE_ERROR = 1011 };
+enum { PONG_PERIOD_MS = 5000 };
 
 struct translation {
     struct tunnel_codec codec; /* first: it is what others see */
@@ -30,6 +32,8 @@ struct translation {
     bool closing;         /* the message that comes in closes a channel */
     unsigned channel;     /* that it is for; CHANNELS: none that we have */
     bool at_begin;        /* of it: its channel is not known */
+    bool has_new_output;
+    int64_t input_pong_ms;
     struct buf status;
     struct buf *to_server, *to_client; /* of the call that is under way */
 };
@@ -95,6 +99,14 @@ struct tunnel_codec *translation_new_port_forward(void)
 
 /* --- exec and attach: the client --- */
 
+/* kubectl gives up when it has read no pong for a minute. The answers to its pings can be later than
+ * that when either side is slow, so unsolicited pongs travel with the data. One that shares a TLS
+ * record with the output is read even if kubectl has been blocked on that output for longer. */
+static void add_pong(struct buf *to_client)
+{
+    websocket_frame(to_client, WEBSOCKET_PONG, NULL, 0);
+}
+
 static void open_spdy_streams(struct tunnel_codec *codec, struct buf *to_server)
 {
     static const char *const types[] = {"stdin", "stdout", "stderr", "error", "resize"};
@@ -157,6 +169,11 @@ static bool from_client(struct tunnel_codec *codec, const void *p, size_t n, str
 {
     struct translation *t = translation_of(codec);
     t->to_server = to_server;
+    int64_t now_ms = time_monotonic_ms();
+    if (now_ms - t->input_pong_ms >= PONG_PERIOD_MS) {
+        t->input_pong_ms = now_ms;
+        add_pong(to_client);
+    }
     return websocket_feed(&t->socket, p, n, take_message, t, to_client);
 }
 
@@ -187,28 +204,25 @@ static void take_event(void *ctx, size_t stream, enum spdy_event e, const void *
     case SPDY_DATA:
         if (channel == STATUS && t->status.len + n <= STATUS_MAX)
             buf_add(&t->status, p, n); /* clients parse each message of it by itself */
-        else if (channel == STDOUT || channel == STDERR)
+        if (channel == STDOUT || channel == STDERR) {
             add_message(t->to_client, channel, p, n);
+            t->has_new_output = true;
+        }
         break;
     }
 }
 
 /* Clients leave when they have the status: it goes last. */
-static void send_status_and_close(struct translation *t, struct buf *to_client, bool lost)
+static void send_status_and_close(struct translation *t, struct buf *to_client)
 {
-    static const char success[] = "{\"metadata\":{},\"status\":\"Success\"}";
-    static const char failure[] = "{\"metadata\":{},\"status\":\"Failure\",\"message\":\"the "
-                                  "container runtime has closed the "
-                                  "connection\",\"reason\":\"InternalError\",\"code\":500}";
+    static const char failure[] = TUNNEL_LOST_STATUS;
     if (t->socket.closed)
         return;
     if (t->status.len)
         add_message(to_client, STATUS, t->status.data, t->status.len);
-    else if (lost)
-        add_message(to_client, STATUS, failure, sizeof(failure) - 1);
     else
-        add_message(to_client, STATUS, success, sizeof(success) - 1);
-    websocket_close_frame(to_client, lost && !t->status.len ? CLOSE_ERROR : CLOSE_NORMAL);
+        add_message(to_client, STATUS, failure, sizeof(failure) - 1);
+    websocket_close_frame(to_client, t->status.len ? CLOSE_NORMAL : CLOSE_ERROR);
     t->socket.closed = true;
 }
 
@@ -217,21 +231,25 @@ static bool from_server(struct tunnel_codec *codec, const void *p, size_t n, str
 {
     struct translation *t = translation_of(codec);
     t->to_client = to_client;
+    t->has_new_output = false;
     bool goes_on = spdy_feed(&t->spdy, p, n, take_event, t, to_server);
+    if (t->has_new_output)
+        add_pong(to_client);
     if (!t->ended[STATUS] || !t->ended[STDOUT] || !t->ended[STDERR])
         return goes_on;
-    send_status_and_close(t, to_client, false);
+    send_status_and_close(t, to_client);
     return false;
 }
 
 static void server_ended(struct tunnel_codec *codec, struct buf *to_client)
 {
-    send_status_and_close(translation_of(codec), to_client, !translation_of(codec)->ended[STATUS]);
+    send_status_and_close(translation_of(codec), to_client);
 }
 
 struct tunnel_codec *translation_new_channels(const struct translation_streams *streams)
 {
     struct translation *t = new_translation(translation_channels, "v4.channel.k8s.io");
+    t->input_pong_ms = time_monotonic_ms();
     t->codec.begin = open_spdy_streams;
     t->codec.is_ready = is_ready;
     t->codec.from_client = from_client;

@@ -20,7 +20,7 @@
 #define LETTERS_AND_DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
 enum { SERVICES_MAX = 4, SERVICE_NAME_MAX = 256, TAIL_LINES_MAX = 100000, PIECE = 16384 };
-enum { QUERY_TIMEOUT_MS = 10 * 60 * 1000 };
+enum { QUERY_TIMEOUT_MS = 10 * 60 * 1000, JOURNALCTL_NO_MATCH = 1 };
 
 static void refuse(struct httpd_request *r, int status, const char *why)
 {
@@ -43,9 +43,11 @@ static void send_all(struct httpd_request *r, int fd)
 {
     char piece[PIECE];
     struct httpd_stream *s = start_text(r);
-    for (ssize_t n; (n = read(fd, piece, sizeof piece)) > 0;)
-        if (!httpd_stream_write_wait(s, piece, (size_t)n))
-            break;
+    ssize_t n = read(fd, piece, sizeof piece);
+    while (n > 0 && httpd_stream_write_wait(s, piece, (size_t)n))
+        n = read(fd, piece, sizeof piece);
+    if (n != 0)
+        httpd_stream_fail(s);
     httpd_stream_end(s);
 }
 
@@ -247,6 +249,8 @@ static void send_output(struct httpd_request *r, const char *const *words)
     if (code == CHILD_TIMED_OUT)
         buf_printf(&relay.output, "\n%s\n", error_message(failure));
     relay_output(&relay);
+    if (code < 0 || code > JOURNALCTL_NO_MATCH)
+        httpd_stream_fail(relay.stream);
     httpd_stream_end(relay.stream);
     buf_free(&relay.output);
 }

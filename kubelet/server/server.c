@@ -108,8 +108,10 @@ static void serve_log(void *arg)
     }
     j->stream = httpd_stream_start(j->request, 200, "text/plain", 64 * 1024, reader_left, j);
     cleanup_error struct error *failure = NULL;
-    if (!logs_read(j->reader, j->path, j->container_id, &j->options, container_runs, write_log, j, &failure))
+    if (!logs_read(j->reader, j->path, j->container_id, &j->options, container_runs, write_log, j, &failure)) {
         log_warn("Could not read a log", "path", j->path, "err", error_message(failure));
+        httpd_stream_fail(j->stream);
+    }
     if (fiber_is_cancelled())
         httpd_stream_cut_off(j->stream);
     httpd_stream_end(j->stream);
@@ -505,7 +507,7 @@ bool server_start_read_only(struct kubelet *k, const struct server_options *o, s
     auth = server_auth_new(k, o->anonymous);
     answering = pool_new(ANSWERING_MAX);
     listing_sockets = pool_new(4);
-    reading_node_logs = o->node_logs ? pool_new(4) : NULL;
+    reading_node_logs = o->node_logs ? pool_new(ANSWERING_MAX) : NULL; /* a reader may pause */
     node_log_queries = o->node_log_queries;
     debugging_handlers = !o->no_debugging;
     configz = mem_strdup(o->configz);

@@ -24,6 +24,7 @@ spec:
         if (q.url === '/gone') { r.writeHead(404, {'X-Why': 'none'}); return r.end('nothing'); }
         if (q.url === '/page') { r.writeHead(200, {'Content-Type': 'text/html; charset=utf-8'}); return r.end('<a href="/x">y</a><a href="z">'); }
         if (q.url === '/cut') { return q.socket.destroy(); }
+        if (q.url === '/half') { return r.write('half', () => q.socket.destroy()); }
         if (q.url === '/endless') { return r.write('first\n'); }
         const parts = [];
         q.on('data', d => parts.push(d)).on('end', () => {
@@ -33,7 +34,8 @@ spec:
       });
       s.on('upgrade', (q, sock) => {
         const key = crypto.createHash('sha1').update(q.headers['sec-websocket-key'] + '258EAFA5-E914-47DA-95CA-C5AB0DC85B11').digest('base64');
-        sock.write('HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ' + key + '\r\n\r\n');
+        sock.write('HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ' + key + '\r\n');
+        sock.write('Set-Cookie: ' + q.headers.cookie + ' ' + q.headers['sec-websocket-protocol'] + '\r\n\r\n');
         sock.write(Buffer.concat([Buffer.from([0x81, q.url.length]), Buffer.from(q.url)]));
       });
       s.listen(8080);
@@ -60,6 +62,7 @@ check_fails "nobody listens there" 'error trying to reach service' raw "$BASE/po
 check_fails "no such pod" 'pods "none" not found' raw "$BASE/pods/none/proxy/"
 check_equal "a page's links lead through the proxy again" "<a href=\"$BASE/services/echo:web/proxy/x\">y</a><a href=\"z\">" "$(raw "$BASE/services/echo:web/proxy/page")"
 check_fails "the server hangs up" 'error trying to reach service' raw "$BASE/pods/echo/proxy/cut"
+check_fails "a response that is cut is an error" 'INTERNAL_ERROR|unexpected EOF' raw "$BASE/pods/echo/proxy/half"
 check_output "a kubelet" 'ok' raw /api/v1/nodes/worker-1/proxy/healthz
 check_output "the same by its port" 'ok' raw /api/v1/nodes/worker-1:10250/proxy/healthz
 for path in debug/pprof/ checkpoint/marker/marker/marker; do
@@ -73,6 +76,7 @@ URL=http://127.0.0.1:18002$BASE/services/echo:web/proxy
 eventually 5 curl -sf http://127.0.0.1:18002/version
 c() { curl -s --max-time 20 "$@"; }
 check_equal "a POST with its body" "POST /post 1000000 text/x" "$(head -c 1000000 /dev/zero | c -H 'Content-Type: text/x' --data-binary @- "$URL/post" | jq -r '"\(.method) \(.url) \(.length) \(.headers["content-type"])"')"
+check_equal "a body above the API's limit" 20000000 "$(head -c 20000000 /dev/zero | c -T - "$URL/post" | jq .length)"
 check_equal "PUT, PATCH, DELETE" "PUT PATCH DELETE" "$(for m in PUT PATCH DELETE; do c -X $m "$URL/" | jq -r .method; done | xargs)"
 check_output "HEAD" '^HTTP/1.1 200' c -I "$URL/"
 check_equal "nobody is told the caller's credentials" "null" "$(c -H 'X-Mine: 1' "$URL/" | jq -r '.headers.authorization')"
@@ -82,9 +86,11 @@ check_output "a status of the server" '^404 none nothing' bash -c "curl -s -w ''
 check_output "a redirection leads through the proxy" "Location: .*$BASE/services/echo:web/proxy/here\?x=1" bash -c "curl -s -D - -o /dev/null $URL/away"
 check_output "the root gets its slash" "Location: .*$BASE/services/echo:web/proxy/" bash -c "curl -s -D - -o /dev/null $URL"
 check_output "an answer comes as it is written" '^first$' up_to 10 '^first$' curl -sN "$URL/endless"
-curl -sN --http1.1 --max-time $((8 * PATIENCE)) -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==' "$URL/ws" >"$WORK/frames" &
+curl -sN --http1.1 --max-time $((8 * PATIENCE)) -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==' \
+    -H 'Cookie: login=1' -H 'Sec-WebSocket-Protocol: chat, base64url.bearer.authorization.k8s.io.c2VjcmV0' -i "$URL/ws" >"$WORK/frames" &
 comes_to "a WebSocket" '^/ws$' tail -c 3 "$WORK/frames"
 kill $! 2>/dev/null
+check_output "its headers pass both ways, without a bearer token" '^Set-Cookie: login=1 chat.?$' grep -a Set-Cookie "$WORK/frames"
 check_equal "who may not, does not" "no" "$(k auth can-i get pods/proxy --as=somebody -n "$NS" 2>/dev/null)"
 check_fails "403 for him" 'cannot get resource "pods/proxy"' k get --raw "$BASE/pods/echo/proxy/" --as=somebody
 finish

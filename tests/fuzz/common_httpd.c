@@ -10,6 +10,7 @@
 #include "common/base/buf.h"
 #include "common/base/mem.h"
 #include "common/http/httpd.h"
+#include "tests/fuzz/upload_reader.h"
 
 static size_t fill(void *owner, uint64_t at, char *out, size_t max)
 {
@@ -32,6 +33,8 @@ static bool wants_body(struct httpd_request *r, void *userdata)
 static void handle(struct httpd_request *r, void *userdata)
 {
     (void)userdata;
+    if (serve_upload(r))
+        return;
     size_t len;
     const char *body = httpd_body(r, &len), *values[4];
     /* Every part is asked for. */
@@ -151,8 +154,11 @@ static void send_valid(struct httpd *h, const char *text)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct httpd *h;
-    static const struct httpd_options options = {
-        .threads = 1, .max_body = 20000, .wants_body = wants_body, .handler = handle};
+    static const struct httpd_options options = {.threads = 1,
+                                                 .max_body = 20000,
+                                                 .wants_body = wants_body,
+                                                 .streams_body = is_upload,
+                                                 .handler = handle};
     if (!h && !(h = httpd_start(&options, NULL)))
         abort();
     if (!size)

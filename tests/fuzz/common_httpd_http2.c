@@ -16,6 +16,7 @@
 #include "common/base/mem.h"
 #include "common/tls/self_signed.h"
 #include "tests/fuzz/memory_file.h"
+#include "tests/fuzz/upload_reader.h"
 
 enum {
     HEADERS = 1,
@@ -93,6 +94,8 @@ static bool wants_body(struct httpd_request *r, void *userdata)
 static void handle(struct httpd_request *r, void *userdata)
 {
     (void)userdata;
+    if (serve_upload(r))
+        return;
     size_t len;
     const char *body = httpd_body(r, &len), *path = httpd_path(r), *values[4];
     size_t n = strlen(httpd_method(r)) + strlen(httpd_raw_path(r)) + strlen(httpd_query_string(r)) +
@@ -108,8 +111,12 @@ static void handle(struct httpd_request *r, void *userdata)
 
 static struct httpd *start_server(void)
 {
-    static struct httpd_options options = {
-        .http2 = true, .threads = 1, .max_body = 300, .wants_body = wants_body, .handler = handle};
+    static struct httpd_options options = {.http2 = true,
+                                           .threads = 1,
+                                           .max_body = 300,
+                                           .wants_body = wants_body,
+                                           .streams_body = is_upload,
+                                           .handler = handle};
     if (options.cert_file)
         return httpd_start(&options, NULL);
     cleanup_buf struct buf certificate = {0}, key = {0};
@@ -151,9 +158,9 @@ static void add_headers(struct buf *out, const uint8_t head[3], const uint8_t *c
 {
     static const char *const methods[] = {"GET", "POST", "HEAD", "CONNECT",
                                           "AMETHODWHOSENAMEISFARTOOLONG"};
-    static const char *const paths[] = {"/",        "/later",       "/stream",
-                                        "/pieces",  "/?unwanted=1", "*",
-                                        "/%zz?a=%", "/a%00b?a",     "/later?unwanted=1"};
+    static const char *const paths[] = {
+        "/",        "/later",   "/stream",           "/pieces", "/?unwanted=1", "*",
+        "/%zz?a=%", "/a%00b?a", "/later?unwanted=1", "/upload", "/upload?early"};
     static const char *const fields[][2] = {
         {"cookie", "a=1"},          {"cookie", ""},          {"host", "b"},
         {"content-length", "0"},    {"content-length", "5"}, {"content-length", "999"},

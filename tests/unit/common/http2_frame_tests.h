@@ -31,6 +31,7 @@ static bool read_to_frame(struct connection *c, uint8_t type)
         uint8_t head[9], payload[UINT16_MAX];
         read_exactly(c, head, sizeof head);
         read_exactly(c, payload, (size_t)head[1] << 8 | head[2]);
+        ck_assert_int_ne(head[3], NGHTTP2_RST_STREAM);
         if (head[3] == type)
             return saw_goaway;
         saw_goaway |= head[3] == NGHTTP2_GOAWAY;
@@ -47,18 +48,39 @@ static bool response_comes_with_goaway(struct connection *c, uint8_t stream)
     return read_to_frame(c, NGHTTP2_DATA);
 }
 
-START_TEST(test_idle_client_is_not_asked_to_reconnect)
+static struct connection *open_session(struct tls_client *credentials)
 {
-    cleanup_buf struct buf certificate = {0};
-    ck_assert(buf_read_file(&certificate, file("client.crt"), NULL));
-    struct tls_client *credentials =
-        tls_client_new(file("ca.crt"), file("client.crt"), file("client.key"), false);
     cleanup_free char *url = mem_printf("https://127.0.0.1:%d", httpd_port(server));
     struct connection *c = connection_open_http2(url, credentials, 20000, -1, NULL);
     ck_assert_ptr_nonnull(c);
     ck_assert_int_eq(connection_write(c, NGHTTP2_CLIENT_MAGIC, NGHTTP2_CLIENT_MAGIC_LEN),
                      NGHTTP2_CLIENT_MAGIC_LEN);
     send_frame(c, NGHTTP2_SETTINGS, 0, 0, "", 0);
+    return c;
+}
+
+START_TEST(test_header_value_may_end_in_a_space)
+{
+    /* GET https://a/hello with "x: y " in HPACK */
+    static const char headers[] = "\x82\x87\x04\x06/hello\x01\x01"
+                                  "a\0\x01x\x02y ";
+    struct tls_client *credentials = tls_client_new(file("ca.crt"), NULL, NULL, false);
+    struct connection *c = open_session(credentials);
+    send_frame(c, NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS | NGHTTP2_FLAG_END_STREAM, 1, headers,
+               sizeof headers - 1);
+    ck_assert(!read_to_frame(c, NGHTTP2_DATA));
+    connection_close(c);
+    tls_client_free(credentials);
+}
+END_TEST
+
+START_TEST(test_idle_client_is_not_asked_to_reconnect)
+{
+    cleanup_buf struct buf certificate = {0};
+    ck_assert(buf_read_file(&certificate, file("client.crt"), NULL));
+    struct tls_client *credentials =
+        tls_client_new(file("ca.crt"), file("client.crt"), file("client.key"), false);
+    struct connection *c = open_session(credentials);
     ck_assert(!response_comes_with_goaway(c, 1));
     clock_offset = x509_expiry(certificate.data) - 200 - time(NULL);
     for (int i = 0; i < 2; i++) {

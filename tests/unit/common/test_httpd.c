@@ -1137,6 +1137,7 @@ int main(void)
     add_shared_rules(t);
     add_http2(t);
     tcase_add_test(t, test_idle_client_is_not_asked_to_reconnect);
+    tcase_add_test(t, test_header_value_may_end_in_a_space);
     suite_add_tcase(s, t);
     t = tcase_create("start");
     tcase_add_checked_fixture(t, NULL, teardown);

@@ -147,8 +147,8 @@ START_TEST(the_status_comes_last_and_whole)
     buf_add(&in, "\x80\x03\0\x06\0\0\0\x04\0\0\0\x02", 12); /* a ping */
     ck_assert(c->from_server(c, in.data, in.len, &up, &down));
     ck_assert_mem_eq(up.data, "\x80\x03\0\x06\0\0\0\x04\0\0\0\x02", 12);
-    ck_assert_uint_eq(down.len, 6);
-    ck_assert_mem_eq(down.data, "\x82\x04\x01out", 6);
+    ck_assert_uint_eq(down.len, 8);
+    ck_assert_mem_eq(down.data, "\x82\x04\x01out\x8a", 8); /* and an empty pong */
     buf_clear(&down);
     ck_assert(!c->from_server(c, "\x80\x03\0\x03\0\0\0\x08\0\0\0\x03\0\0\0\x05", 16, &up, &down));
     c->server_ended(c, &down); /* as the relay tells it */
