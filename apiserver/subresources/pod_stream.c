@@ -7,6 +7,7 @@
 #include "apiserver/backend/backend.h"
 #include "apiserver/request/query.h"
 #include "apiserver/subresources/connect.h"
+#include "apiserver/subresources/exit_status_guard.h"
 #include "apiserver/subresources/pod_log.h"
 #include "apiserver/write/write.h"
 #include "common/json/json.h"
@@ -159,7 +160,12 @@ static void run_stream_relay(struct api_request *req, void *data)
     cleanup_error struct error *failure = NULL, *err = NULL;
     struct tunnel *t = tunnel_open(req->http, &target, &failure);
     if (t) {
+        struct tunnel_codec *guard =
+            relay->codec ? NULL : exit_status_guard_new(tunnel_header(t, "X-Stream-Protocol-Version"));
+        if (guard)
+            tunnel_set_codec(t, guard);
         tunnel_run(t, api_answered(req, tunnel_status(t)));
+        exit_status_guard_free(guard);
         return;
     }
     error_set(&err, 500, "", "error dialing backend: %s", error_message(failure));

@@ -30,6 +30,7 @@ PARSERS = EXPOSED | {
     "apiserver_encryption": "apiserver/encryption/config.c apiserver/encryption/ciphers.c",
     "apiserver_admission": "apiserver/admission/node_selector.c apiserver/admission/toleration_restriction.c apiserver/admission/image_policy.c",
     "apiserver_entry": "apiserver/auth/auth*_config.c apiserver/auth/oidc_claims.c apiserver/audit/policy.c",
+    "apiserver_exit_status_guard": "apiserver/subresources/exit_status_guard.c common/http/spdy_headers.c",
     "apiserver_forms": "apiserver/schema/protobuf_message.c common/json/json_reader.c common/json/json_scan.c common/json/json_indent.c",
     "apiserver_patch": "apiserver/patch/*.c",
     "apiserver_policy": "apiserver/admission/policy_patch.c",
