@@ -35,6 +35,7 @@ struct session {
     void *argument;
     struct fiber *fiber;
     int64_t pod_ended_ms; /* 0: it has not */
+    bool outlives_pod;
     LIST_ENTRY(session) in_sessions;
 };
 
@@ -96,12 +97,21 @@ static void sweep_sessions(void *unused)
         for (struct session *s = LIST_FIRST(&sessions); s; s = LIST_NEXT(s, in_sessions)) {
             if (!s->pod_ended_ms && has_pod_ended(s))
                 s->pod_ended_ms = now_ms;
-            if (s->pod_ended_ms && now_ms - s->pod_ended_ms >= limits[s->kind].grace_ms)
+            if (s->pod_ended_ms && now_ms - s->pod_ended_ms >= limits[s->kind].grace_ms &&
+                !s->outlives_pod)
                 fiber_cancel(s->fiber);
         }
         goes_on = is_sweeping = !LIST_EMPTY(&sessions);
         pthread_mutex_unlock(&lock);
     }
+}
+
+void session_outlive_pod(void)
+{
+    pthread_mutex_lock(&lock);
+    for (struct session *s = LIST_FIRST(&sessions); s; s = LIST_NEXT(s, in_sessions))
+        s->outlives_pod |= s->fiber == fiber_current();
+    pthread_mutex_unlock(&lock);
 }
 
 /* --- a session --- */

@@ -15,3 +15,5 @@ enum session_kind {
  * must not be held. Returns false if the request was refused instead. */
 bool session_start(enum session_kind kind, struct pod *pod, struct httpd_request *request,
                    void (*run)(void *), void *argument);
+/* The caller's session only has output left to deliver, so the end of its pod no longer ends it. */
+void session_outlive_pod(void);

@@ -9,6 +9,7 @@
 #include "common/pod/port_list.h"
 #include "kubelet/cri/long_call.h"
 #include "kubelet/pod/pod.h"
+#include "kubelet/server/peer_socket.h"
 #include "kubelet/server/session.h"
 #include "common/http/tunnel_translation.h"
 #include <pthread.h>
@@ -29,6 +30,7 @@ struct stream {
     const char *ns, *pod, *uid, *container; /* uid may be NULL; container is for exec and attach */
     struct cri_stream streams;              /* for exec and attach */
     struct tunnel_codec *codec;             /* NULL: the runtime knows the client's protocol */
+    bool has_seen_runtime_socket;           /* it is on this host, and the kernel can show it */
 };
 
 static void stream_free(struct stream *s)
@@ -209,6 +211,18 @@ static void request_url(void *arg)
     j->url = ask_runtime(j->stream, j->err);
 }
 
+/* Runtimes close as soon as they have written the exit status, however much is still unread. */
+static bool has_runtime_closed(void *stream, int fd)
+{
+    struct stream *s = stream;
+    enum peer_socket_state state = peer_socket_state(fd);
+    s->has_seen_runtime_socket |= state == PEER_SOCKET_OPEN;
+    if (!s->has_seen_runtime_socket || state != PEER_SOCKET_CLOSED)
+        return false;
+    session_outlive_pod();
+    return true;
+}
+
 static struct tunnel *open_tunnel(struct stream *s, struct error **err)
 {
     read_options(s);
@@ -226,7 +240,8 @@ static struct tunnel *open_tunnel(struct stream *s, struct error **err)
     cleanup_free char *server = mem_strndup(url, (size_t)(slash - url));
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, make_runtime_tls);
-    struct tunnel_target target = {.server = server, .path = slash, .tls = runtime_tls, .codec = s->codec};
+    struct tunnel_target target = {.server = server, .path = slash, .tls = runtime_tls, .codec = s->codec,
+                                   .server_has_closed = has_runtime_closed, .userdata = s};
     return tunnel_open(s->request, &target, err);
 }
 
