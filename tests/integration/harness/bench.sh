@@ -5,6 +5,7 @@
 # suite: name=bench-scale tier=full seconds=273 needs=uninstrumented covers=tests/bench arguments=controllers,scale,proxy,envtest
 # suite: name=bench-nodes tier=full seconds=248 needs=uninstrumented covers=tests/bench arguments=memory,machine,waterfall,boot,spans
 # suite: name=bench-failover tier=full seconds=105 needs=uninstrumented covers=tests/bench arguments=failover
+# suite: name=bench-streams tier=full seconds=60 needs=uninstrumented covers=tests/bench arguments=streams
 # suite: name=bench-pods tier=full seconds=47 needs=cluster,uninstrumented,ipv4 covers=tests/bench arguments=pods,kubelet,flow,dns,ingress
 # suite: name=bench-kind tier=full seconds=204 needs=host,docker,uninstrumented covers=tests/bench arguments=kind
 cd "$(dirname "$0")/../../.." || exit 1
