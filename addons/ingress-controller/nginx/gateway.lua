@@ -15,6 +15,10 @@ local NO_TIMEOUT_MS = 86400000
 local CONNECT_MS = 5000
 local TLS_OFFSET = 1000 -- RELAY_TLS_OFFSET
 local DEFAULT_PORTS = {http = 80, https = 443}
+-- The request headers that proxy.conf and grpc.conf take from variables. An empty one is not sent.
+local HEADER_VARIABLES = {authorization = "ingress_authorization", ["x-request-id"] = "ingress_request_id",
+                          ["x-forwarded-for"] = "ingress_forwarded_for", ["x-forwarded-host"] = "ingress_client_host",
+                          ["x-forwarded-port"] = "ingress_client_port", ["x-forwarded-proto"] = "ingress_proto"}
 
 -- `shared` is for the address of all Gateways together, `ports` for those that are one Gateway's alone.
 local function build(document)
@@ -89,7 +93,7 @@ local function request_of(uri)
     local request = {uri = uri, method = ngx.req.get_method()}
     function request.header(name)
         headers = headers or ngx.req.get_headers(0)
-        local value = headers[name]
+        local value = rawget(headers, string.lower(name)) -- the table's own lookup takes "_" for "-"
         return type(value) == "table" and table.concat(value, ",") or value
     end
     function request.parameter(name)
@@ -146,11 +150,27 @@ local function redirect(target, match, path, own_port)
 end
 
 local function set_header(name, value)
-    if string.lower(name) == "host" then
-        ngx.var.ingress_host = value
+    local variable = string.lower(name) == "host" and "ingress_host" or HEADER_VARIABLES[string.lower(name)]
+    if variable then
+        ngx.var[variable] = value
     else
         ngx.req.set_header(name, value)
     end
+end
+
+local function add_header(name, value)
+    local variable = HEADER_VARIABLES[string.lower(name)]
+    if variable then
+        local old = ngx.var[variable]
+        ngx.var[variable] = old ~= "" and old .. "," .. value or value
+        return
+    end
+    local values = rawget(ngx.req.get_headers(0), string.lower(name))
+    if type(values) ~= "table" then
+        values = {values}
+    end
+    values[#values + 1] = value
+    ngx.req.set_header(name, values)
 end
 
 local function modify_request(modifier)
@@ -158,14 +178,13 @@ local function modify_request(modifier)
         set_header(pair[1], pair[2])
     end
     for _, pair in ipairs(modifier.add) do
-        local values = ngx.req.get_headers(0)[pair[1]]
-        if type(values) ~= "table" then
-            values = {values}
-        end
-        values[#values + 1] = pair[2]
-        ngx.req.set_header(pair[1], values)
+        add_header(pair[1], pair[2])
     end
     for _, name in ipairs(modifier.remove) do
+        local variable = HEADER_VARIABLES[string.lower(name)]
+        if variable then
+            ngx.var[variable] = ""
+        end
         ngx.req.clear_header(name)
     end
 end
