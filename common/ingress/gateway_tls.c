@@ -51,10 +51,8 @@ static void add_client_ca(const struct gateway_input *in, struct listener *l, co
     cleanup_free char *key = mem_printf("%s/%s", ns, name);
     cleanup_error struct error *err = NULL;
     if (*json_str_or(ref, "group", "") || !one_of(kind, "ConfigMap,Secret")) {
-        listener_blame(
-            l, &l->unresolved, "InvalidCACertificateKind",
-            mem_printf("CA certificates are read from ConfigMaps and Secrets, not from \"%.63s\"",
-                       kind));
+        listener_blame(l, &l->unresolved, "InvalidCACertificateKind",
+                       mem_strdup("CA certificates are read from ConfigMaps and Secrets only"));
         return;
     }
     if (!reference_granted(in, "Gateway", l->of->ns, kind, ns, name)) {
