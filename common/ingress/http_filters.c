@@ -144,7 +144,8 @@ char *http_rule_backend(const cJSON *ref, const char *ns, const struct http_rule
     bool h2c = false;
     if (*group || strcmp(kind, "Service") != 0) {
         reason = "InvalidKind";
-        error_setf(&why, "a backend of kind %.100s is not supported", kind);
+        error_setf(&why, "a backend of kind %.100s%s%.253s is not supported", kind,
+                   *group ? "." : "", group);
     } else if (!ingress_name_valid(name) || !ingress_name_valid(to) || port < 1 || port > 65535) {
         error_setf(err, "a backend needs the name of a Service and a port");
         return NULL;
