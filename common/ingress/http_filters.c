@@ -201,12 +201,23 @@ static bool read_names(const cJSON *list, cJSON *to, const char *key, const char
         const char *name = cJSON_IsString(e) ? e->valuestring : "";
         if (!http_token_valid(name))
             return http_rule_refuse(err, "CORS with the name", name);
-        if (all && !strcmp(name, "*"))
+        if (!strcmp(name, "*")) {
             json_set_bool(to, all, true);
+            if (json_bool(to, "credentials", false))
+                continue; /* a browser would take it for a name */
+        }
         buf_printf(&text, "%s%s", text.len ? ", " : "", name);
     }
     json_map_set_str(to, key, text.len ? text.data : NULL);
     return true;
+}
+
+/* As a browser writes it (RFC 6454 section 6.2). The caller frees the result. */
+static char *without_default_port(const char *origin)
+{
+    const char *port = strrchr(origin, ':');
+    bool is_default = port && !strcmp(port, strncasecmp(origin, "https:", 6) ? ":80" : ":443");
+    return mem_strndup(origin, is_default ? (size_t)(port - origin) : strlen(origin));
 }
 
 static bool read_cors(const cJSON *filter, cJSON *out, struct error **err)
@@ -219,7 +230,8 @@ static bool read_cors(const cJSON *filter, cJSON *out, struct error **err)
         if (!*origin || !http_text_valid(origin) || strchr(origin, ' ') ||
             !ingress_origin_wildcard_valid(origin))
             return http_rule_refuse(err, "an origin", origin);
-        cJSON_AddItemToArray(origins, cJSON_CreateString(origin));
+        cleanup_free char *usual = without_default_port(origin);
+        json_append_str(origins, usual);
     }
     if (age < 1 || age > INT32_MAX) {
         error_setf(err, "maxAge must be at least 1");
@@ -229,7 +241,7 @@ static bool read_cors(const cJSON *filter, cJSON *out, struct error **err)
     json_set_bool(out, "credentials", json_bool(filter, "allowCredentials", false));
     return read_names(json_get(filter, "allowMethods"), out, "methods", "any-method", err) &&
            read_names(json_get(filter, "allowHeaders"), out, "headers", "any-header", err) &&
-           read_names(json_get(filter, "exposeHeaders"), out, "exposed", NULL, err);
+           read_names(json_get(filter, "exposeHeaders"), out, "exposed", "any-exposed", err);
 }
 
 static bool read_filter(const cJSON *filter, const char *ns, const struct http_rule_lookup *lookup,
