@@ -254,6 +254,7 @@ static void gateway_status(struct translation *t, const struct gateway *g)
                                 : "its Service in the controller's namespace has no address yet; "
                                   "see that Service's events");
     gateway_add_tls_conditions(g, conditions);
+    gateway_report_unsupported(g, conditions);
     json_map_set(status, "addresses",
                  addresses && usable ? json_dup(addresses) : cJSON_CreateArray());
     json_map_set(status, "conditions", conditions);

@@ -98,6 +98,14 @@ void gateway_add_tls_conditions(const struct gateway *g, cJSON *conditions);
 /* Adds "clients", "unverified" and "identity" to a match or a port of the document. */
 void listener_describe_tls(const struct translation *t, const struct listener *l, cJSON *to);
 
+/* If the object has settings without an effect, these give its condition Accepted the reason
+ * UnsupportedField and a message that names them. Call them after that condition is added. */
+void gateway_report_unsupported(const struct gateway *g, cJSON *conditions);
+void listener_report_unsupported(const struct listener *l, cJSON *conditions);
+void route_report_unsupported(const struct gateway_input *in, const cJSON *route,
+                              enum route_kind kind, const struct route_rules *rules,
+                              cJSON *conditions);
+
 /* Copies other controllers' entries of a status list. True if it also had one of ours. */
 bool copy_foreign_statuses(const struct translation *t, const cJSON *from, cJSON *to);
 /* By a ReferenceGrant, or because it is the same namespace. */

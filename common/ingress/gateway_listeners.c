@@ -228,6 +228,7 @@ cJSON *listener_status(const struct gateway *g, const struct listener *l)
     const char *refusal = l->unaccepted ? l->unaccepted : l->conflict ? l->conflict : l->closed;
     add_condition(c, g->object, "Accepted", !refusal, refusal ? refusal : "Accepted",
                   refusal ? l->message : "");
+    listener_report_unsupported(l, c);
     add_condition(c, g->object, "Conflicted", l->conflict != NULL,
                   l->conflict ? l->conflict : "NoConflicts", l->conflict ? l->message : "");
     add_condition(c, g->object, "ResolvedRefs", !l->unresolved,

@@ -286,6 +286,7 @@ static cJSON *parent_status(struct route *r, const cJSON *ref, const struct gate
     json_map_set_str(s, "controllerName", r->t->in->controller_name);
     add_condition(c, r->object, "Accepted", !reason, reason ? reason : "Accepted",
                   reason ? message : "");
+    route_report_unsupported(r->t->in, r->object, r->kind, r->rules, c);
     const struct http_rule *unresolved = NULL;
     for (size_t i = r->rules->count; i > 0; i--)
         if (r->rules->rules[i - 1].unresolved)

@@ -11,7 +11,7 @@
 #include "common/ingress/http_rule_internal.h"
 #include "common/ingress/ingress.h"
 
-enum { TEXT_MAX = 8192, MIRRORS_MAX = 4 /* nginx.conf has so many places for them */ };
+enum { TEXT_MAX = 8192 };
 
 bool http_rule_refuse(struct error **err, const char *what, const char *value)
 {
@@ -177,8 +177,8 @@ static bool read_mirror(const cJSON *filter, const char *ns, const struct http_r
         error_setf(err, "a mirror's share must be between 0 and 1");
         return false;
     }
-    if (cJSON_GetArraySize(mirrors) == MIRRORS_MAX) {
-        error_setf(err, "requests can be mirrored to %d backends", MIRRORS_MAX);
+    if (cJSON_GetArraySize(mirrors) == HTTP_MIRRORS_MAX) {
+        error_setf(err, "requests can be mirrored to %d backends", HTTP_MIRRORS_MAX);
         return false;
     }
     if (!*key)

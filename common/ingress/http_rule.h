@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include "common/base/error.h"
 
+enum { HTTP_MIRRORS_MAX = 4 }; /* nginx/site.conf has a location for each */
+
 /* What a rule's references are looked up with. Each says why not: reason is one of the condition
  * ResolvedRefs. */
 struct http_rule_lookup {
