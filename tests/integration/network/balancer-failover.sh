@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The load balancers of the sandbox and of Compose, in front of three mock nodes that freeze, lose power or have no majority.
-# suite: tier=full seconds=25 needs=host,ipv4 covers=deploy/sandbox,deploy/node-image
+# suite: tier=full seconds=95 needs=host,ipv4 covers=deploy/sandbox,deploy/node-image
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 [ "${1:-}" = inside ] || exec tests/tools/apart tests/integration/network/balancer-failover.sh inside
@@ -62,4 +62,15 @@ asking=$!
 check_output "a connection still waits for a slow node of Compose" '^cp-' ask http://127.0.0.1:8080
 wait $asking
 check_equal "and for one of the sandbox" 0 $?
+
+kill -STOP "${node[@]}"
+declare -A upload
+for address in 10.89.0.1 127.0.0.1; do
+    ip netns exec skiff-worker-1 bash -c "exec 3<>/dev/tcp/$address/6443; cat /dev/zero >&3 & exec cat <&3" 2>/dev/null &
+    upload[$address]=$!
+done
+sleep 40 # longer than either load balancer waits for a node that is off
+for address in "${!upload[@]}"; do check "an upload through $address waits for a node that does not read" kill -0 "${upload[$address]}"; done
+for host in "${!node[@]}"; do ip -n skiff link set "v-$host" down; done
+for address in "${!upload[@]}"; do check "the upload through $address ends when the node is off" eventually 20 has_ended "${upload[$address]}"; done
 finish
