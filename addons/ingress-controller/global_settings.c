@@ -119,12 +119,14 @@ static void add_resolver(struct buf *http, const char *resolv_conf)
         buf_printf(http, "resolver%s valid=30s;\nresolver_timeout 5s;\n", servers.data);
 }
 
-/* One socket for both families would give IPv4 clients mapped addresses, in logs and headers. */
+/* One socket for both families would give IPv4 clients mapped addresses, in logs and headers.
+ * TCP keepalive notices within a minute that an idle client has vanished. */
 static void add_listen(struct buf *server, const char *port, const char *options)
 {
-    buf_printf(server, "listen %s default_server backlog=4096%s;\n", port, options);
+    static const char usual[] = "default_server backlog=4096 so_keepalive=30s:10s:3";
+    buf_printf(server, "listen %s %s%s;\n", port, usual, options);
     if (host_has_ipv6())
-        buf_printf(server, "listen [::]:%s default_server backlog=4096%s;\n", port, options);
+        buf_printf(server, "listen [::]:%s %s%s;\n", port, usual, options);
 }
 
 void global_settings_read(const cJSON *config_map, const char *resolv_conf,

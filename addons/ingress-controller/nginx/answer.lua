@@ -111,6 +111,7 @@ end
 
 function answer.headers()
     require("attempts").answered()
+    require("readers").watch()
     local request = requests.get()
     if not request then
         return
