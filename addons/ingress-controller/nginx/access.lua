@@ -105,7 +105,8 @@ function access.blocked(global)
         (agents and matches_any(var.http_user_agent or "", agents)) or (referers and matches_any(var.http_referer or "", referers))
 end
 
--- The annotation ssl-ciphers. As in nginx, it does not apply to TLS 1.3.
+-- The annotation ssl-ciphers, for a connection whose handshake followed another host's or an older Ingress's. As in nginx, it does not
+-- apply to TLS 1.3.
 function access.cipher_allowed(settings)
     local suites, var = settings["ssl-ciphers"], ngx.var
     if not suites or var.scheme ~= "https" or var.ssl_protocol == "TLSv1.3" then

@@ -51,6 +51,10 @@ function certificates.present()
         return ngx.exit(ngx.ERROR)
     else
         require("clients").ask(require("router").client_rule(name))
+        local ciphers = require("router").ciphers_of(name)
+        if ciphers and not require("internals").set_ciphers(ciphers) then
+            ngx.log(ngx.ERR, "OpenSSL has none of the ssl-ciphers of ", name)
+        end
     end
     local id = choose(own or c.hosts, ssl.server_name())
     local pair = id and c.pairs[id] and parse(c, id)

@@ -75,6 +75,17 @@ local function prepare_location(location, server, ingresses, global)
     end
 end
 
+-- The oldest Ingress with ssl-ciphers sets them for the host's handshakes.
+local function ciphers_of(server, ingresses)
+    local oldest = math.huge
+    for _, location in ipairs(server.locations) do
+        if location.settings["ssl-ciphers"] and not location.settings.rejected then
+            oldest = math.min(oldest, location.of)
+        end
+    end
+    return ingresses[oldest] and table.concat(ingresses[oldest]["ssl-ciphers"], ":")
+end
+
 local function build(document)
     local global, ingresses = document.global or {}, document.ingresses or {}
     local by_name = {}
@@ -87,6 +98,7 @@ local function build(document)
         for _, location in ipairs(server.locations) do
             prepare_location(location, server, ingresses, global)
         end
+        server.ciphers = ciphers_of(server, ingresses)
         local root = server.root
         if root then
             prepare_location(root, server, ingresses, global)
@@ -167,6 +179,13 @@ function router.client_rule(host)
         return server.client or (is_exact and of_gateway)
     end
     return of_gateway or (document.servers[""] and document.servers[""].client)
+end
+
+-- The cipher list for a handshake with this name at the shared address; nil: that of the ConfigMap.
+function router.ciphers_of(host)
+    local document = routes()
+    local server = document.servers[host] or server_by_pattern(document.servers, document.patterns, host) or document.servers[""]
+    return server and server.ciphers
 end
 
 -- ssl-reject-handshake: is this a name that no Ingress and no route has?
