@@ -37,26 +37,29 @@ function auth.answered()
     end
 end
 
--- The client may enter.
+-- The client may enter. With "satisfy: any" its password may have been enough, and then that server was not asked.
 function auth.passed()
     local request = requests.get()
     for name, value in pairs(request.replaced) do
         ngx.req.set_header(name, value or nil)
     end
     for _, name in ipairs(request.auth["auth-response-headers"] or {}) do
-        ngx.req.set_header(name, request.auth_headers[name])
+        ngx.req.set_header(name, request.auth_headers and request.auth_headers[name])
+    end
+    if request.auth.satisfy == "any" then
+        ngx.var.ingress_realm = "off"
+        ngx.header["WWW-Authenticate"] = nil
     end
     return ngx.exec(request.next)
 end
 
--- The client must sign in first.
+-- The client must sign in first. nginx has set WWW-Authenticate.
 function auth.sign_in()
     local request = requests.get()
-    local settings, headers = request.auth, request.auth_headers or {}
+    local settings = request.auth
     local target = settings["auth-signin"]
     if not target then
         ngx.status = ngx.HTTP_UNAUTHORIZED
-        ngx.header["WWW-Authenticate"] = headers["WWW-Authenticate"]
         ngx.header["Content-Type"] = "text/plain"
         ngx.say("401 Authorization Required")
         return

@@ -270,7 +270,7 @@ end
 -- Is the client shut out? Then it is answered. `anyway`: its address is enough (satisfy: any).
 local function shut_out(document, server, settings, request)
     local allowed, anyway = access.address_allowed(settings, document.global), false
-    if settings.satisfy == "any" and (settings.users or settings["auth-url"]) then
+    if settings.satisfy == "any" and (settings.users or settings["auth-url"]) and not request.location.no_auth then
         anyway = allowed and settings.allow and true
         allowed = true
     end
@@ -384,6 +384,9 @@ end
 -- Goes on to the location `next`, by way of authentication.
 local function enter(location, request, next)
     local var, settings = ngx.var, location.settings
+    if settings.users and not location.no_auth then
+        var.ingress_authorization = "" -- the application learns no password
+    end
     if location.no_auth or request.anyway then
         for _, name in ipairs(settings["auth-url"] and settings["auth-response-headers"] or {}) do
             ngx.req.clear_header(name) -- the application takes them for the authentication server's
@@ -394,11 +397,10 @@ local function enter(location, request, next)
         local realm = settings["auth-realm"]
         var.ingress_realm = realm ~= "off" and realm or "Authentication Required" -- with "off", nginx would ask for no password
         var.ingress_users = settings.users
-        var.ingress_authorization = "" -- the application learns no password
     end
     if settings["auth-url"] then
         require("auth").prepare(request, settings, next)
-        return ngx.exec("@auth")
+        return ngx.exec(settings.satisfy == "any" and settings.users and "@auth_or_password" or "@auth")
     end
     return ngx.exec(next)
 end
