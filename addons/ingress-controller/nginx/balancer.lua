@@ -104,13 +104,13 @@ end
 -- --- a try ---
 
 -- By a score that only the request and the endpoint decide: most requests stay where they are when others come or go. One of the `size`
--- best ones.
+-- best ones. A checksum such as CRC32 would not do: it is linear, so the scores of similar endpoints would depend on each other.
 local function by_hash(text, size, list, tried)
     local scored = {}
     for i = 1, #list do
         local name = name_of(list[i])
         if not tried[name] then
-            scored[#scored + 1] = {ngx.crc32_long(text .. name), list[i], name}
+            scored[#scored + 1] = {ngx.md5(name .. " " .. text), list[i], name}
         end
     end
     if #scored > 1 then
