@@ -265,14 +265,15 @@ static void read_unknown(const cJSON *all, const cJSON *a, const struct setting_
 
 /* --- settings together --- */
 
-/* After which answers another pod is asked is one of two sets: see site.conf. */
+/* The words are those of nginx/retries.lua. */
 static void check_next_upstream(const struct ingress_settings *s, struct buf *warnings)
 {
     const char *text = ingress_setting_text(s, "proxy-next-upstream");
     while (text && *text) {
         cleanup_free char *word = mem_strndup(text, strcspn(text, " "));
         text += strlen(word) + strspn(text + strlen(word), " ");
-        if (!one_of(word, "off,error,timeout,invalid_header,http_500,http_502,http_503,http_504"))
+        if (!one_of(word, "off,error,timeout,invalid_header,http_500,http_502,http_503,http_504,"
+                          "http_403,http_404,http_429,non_idempotent"))
             buf_printf(warnings,
                        "annotation " PREFIX "proxy-next-upstream: \"%.50s\" has no effect\n", word);
     }

@@ -20,7 +20,7 @@ function avoided.rank(endpoint)
     return rank_in(state.get("avoided", build).addresses, endpoint)
 end
 
--- The endpoints of the lowest rank, and that rank. The list is returned as it is if nothing is avoided, or if it is nil or external.
+-- The endpoints of the lowest rank, and that rank. The list is returned as it is if nothing is avoided, or if it is nil or empty.
 function avoided.best_of(list)
     local current = state.get("avoided", build)
     if not list or not list[1] or not current.addresses or not next(current.addresses) then

@@ -3,7 +3,9 @@
 local attempts = require "attempts"
 local avoided = require "avoided"
 local backends = require "backends"
+local external_names = require "external_names"
 local requests = require "requests"
+local retries = require "retries"
 local ngx_balancer = require "ngx.balancer"
 local balancer = {}
 
@@ -32,22 +34,35 @@ local function endpoints(backend)
     if type(backend) == "string" and string.find(backend, "://", 1, true) then
         return avoided.best_of(require("gateway").secured_endpoints(backend))
     end
-    return avoided.best_of(backends.endpoints(backend))
+    local list = backends.endpoints(backend)
+    return avoided.best_of(list and list.external and external_names.endpoints(list.external) or list)
+end
+
+-- "host:port" of an ExternalName Service, or nil.
+function balancer.external_name(backend)
+    local list = backends.endpoints(backend)
+    return list and list.external
 end
 
 -- That of the backend's best endpoints; see avoided.lua.
 function balancer.rank(backend)
     local list, rank = endpoints(backend)
-    return list and (list.external or #list > 0) and rank or math.huge
+    return list and (#list > 0 or balancer.external_name(backend)) and rank or math.huge
 end
 
+-- Call it before a request is sent there. It may wait for DNS.
 function balancer.has_endpoints(backend)
-    return balancer.rank(backend) < math.huge
+    local name = balancer.external_name(backend)
+    if name then
+        external_names.resolve(name)
+    end
+    local list = endpoints(backend)
+    return list and #list > 0
 end
 
--- For proxy_pass: the upstream that asks the balancer, or the name of a Service that is outside of the cluster.
+-- The upstream for proxy_pass. No connections are kept to an ExternalName, whose address may serve other names too.
 function balancer.server_of(backend)
-    return endpoints(backend).external or "backend"
+    return balancer.external_name(backend) and "alone" or "backend"
 end
 
 local function name_of(endpoint)
@@ -89,7 +104,7 @@ function balancer.bind(request)
     end
     local expires, secure = settings["session-cookie-expires"], settings["session-cookie-secure"]
     if secure == nil then
-        secure = var.scheme == "https"
+        secure = request.https or var.scheme == "https"
     end
     add("Path", settings["session-cookie-path"] or (request.path ~= "" and request.path) or "/")
     add("Domain", settings["session-cookie-domain"])
@@ -172,15 +187,6 @@ local function choose(backend, list, tried, request)
     return endpoint, name
 end
 
--- How many other endpoints a request may be tried at.
-local function more_tries(settings)
-    if string.find(settings["proxy-next-upstream"] or "", "off", 1, true) then
-        return 0
-    end
-    local tries = settings["proxy-next-upstream-tries"]
-    return tries and (tries == 0 and math.huge or tries - 1) or MORE_TRIES
-end
-
 local function begin_tries(ctx, more)
     ctx.tried, ctx.began, ctx.tries_left = {}, ngx.now(), more + 1
     ngx_balancer.set_more_tries(more)
@@ -189,6 +195,16 @@ end
 local function note_try(ctx, source, endpoint, name, retry_until)
     ctx.tried[name], ctx.last, ctx.tries_left = true, name, ctx.tries_left - 1
     attempts.begin(endpoint, source, balancer.rank, ctx.tries_left > 0 and retry_until or 0)
+end
+
+local function set_timeouts()
+    local var = ngx.var
+    local connect, send, read = string.match(var.ingress_timeouts, "^(%d+),(%d+),(%d+)$")
+    if connect then
+        local left = tonumber(var.ingress_deadline)
+        left = left and math.max(left - ngx.now(), 0.001) or math.huge -- of all tries together
+        ngx_balancer.set_timeouts(math.min(connect / 1000, left), math.min(send / 1000, left), math.min(read / 1000, left))
+    end
 end
 
 function balancer.balance()
@@ -200,21 +216,19 @@ function balancer.balance()
         return ngx.exit(ngx.ERROR)
     end
     local request = requests.get()
-    local settings = request and request.settings or {}
-    local most = settings["proxy-next-upstream-timeout"] or 0
+    local policy = request and request.settings and request.settings.retries or retries.DEFAULT
     if not ctx.tried then
-        begin_tries(ctx, math.min(more_tries(settings), #list - 1))
+        begin_tries(ctx, retries.count(policy, #list) - 1)
+        retries.apply(policy, set_timeouts)
     else
         -- Where an answer counts as a failure, too, it is one path's: the pod may serve all others.
-        if ngx_balancer.get_last_failure() == "failed" and ctx.last and not string.find(settings["proxy-next-upstream"] or "", "http_") then
+        if ngx_balancer.get_last_failure() == "failed" and ctx.last and not policy.on_status then
             failed[ctx.last] = ngx.now() + FAILED_SECONDS
         end
-        if most > 0 and ngx.now() - ctx.began > most then
-            return ngx.exit(ngx.ERROR)
-        end
+        set_timeouts()
     end
     local endpoint, name = choose(backend, list, ctx.tried, request)
-    note_try(ctx, source, endpoint, name, most > 0 and ctx.began + most or math.huge)
+    note_try(ctx, source, endpoint, name, policy.on_error and ctx.began + (policy.seconds or math.huge) or 0)
     if request then
         request.endpoint, request.backend = name, backend
     end
@@ -222,12 +236,6 @@ function balancer.balance()
     if not ok then
         ngx.log(ngx.ERR, "cannot use endpoint ", name, " of ", backend, ": ", err)
         return ngx.exit(ngx.ERROR)
-    end
-    local connect, send, read = string.match(var.ingress_timeouts, "^(%d+),(%d+),(%d+)$")
-    if connect then
-        local left = tonumber(var.ingress_deadline)
-        left = left and math.max(left - ngx.now(), 0.001) or math.huge -- of all tries together
-        ngx_balancer.set_timeouts(math.min(connect / 1000, left), math.min(send / 1000, left), math.min(read / 1000, left))
     end
 end
 

@@ -10,6 +10,7 @@ local clients = require "clients"
 local balancer = require "balancer"
 local answer = require "answer"
 local replies = require "replies"
+local retries = require "retries"
 local router = {}
 local find, sub, byte = string.find, string.sub, string.byte
 local SLASH = byte("/")
@@ -26,6 +27,8 @@ local function prepare_settings(settings)
     settings.unlimited = access.compile_ranges(settings["limit-allowlist"] or settings["limit-whitelist"])
     settings.timeouts = string.format("%d,%d,%d", settings["proxy-connect-timeout"] or 5000, settings["proxy-send-timeout"] or 60000,
                                       settings["proxy-read-timeout"] or 60000)
+    settings.retries = retries.policy(settings)
+    settings.is_paced = (settings["limit-rate"] or 0) > 0
     settings.redirect = settings["proxy-redirect-to"] ~= "off" and
         replies.prepare({settings["proxy-redirect-from"], settings["proxy-redirect-to"]})
     settings.cookie_path = replies.prepare(settings["proxy-cookie-path"])
@@ -292,42 +295,38 @@ end
 
 -- --- the way to the backend ---
 
-local sizes = {{65536, "@body_64k"}, {1048576, "@body_1m"}, {8388608, "@body_8m"}, {67108864, "@body_64m"},
-               {536870912, "@body_512m"}}
-local function location_of_size(limit)
+local sizes = {{65536, "64k"}, {1048576, "1m"}, {8388608, "8m"}, {67108864, "64m"}, {536870912, "512m"}}
+
+-- The end of the name of the locations that limit this request's body. A Content-Length has been checked already.
+local function size_class(limit)
+    local var = ngx.var
+    local may_have_body = var.http_transfer_encoding or ngx.req.http_version() == 2
     for _, size in ipairs(sizes) do
-        if limit > 0 and limit <= size[1] then
+        if limit > 0 and limit <= size[1] and may_have_body and not var.http_content_length then
             return size[2]
         end
     end
-    return "@body_any"
+    return "any"
 end
 
--- Takes a body of unknown length through a location that limits it, if `next` does not.
-local function limit_body(request, next, limit)
-    local var, sized = ngx.var, location_of_size(limit)
-    local may_have_body = var.http_transfer_encoding or (ngx.req.http_version() == 2 and var.request_method ~= "GET")
-    if var.http_content_length or not may_have_body or next == sized or next == "@grpc" or sized == "@body_any" then
-        return next
-    end
-    request.after_reading = next
-    return "@read" .. sub(sized, #"@body" + 1)
-end
-
-local function location_for(settings, limit, length)
-    local protocol = settings["backend-protocol"]
+-- The location of site.conf that passes the request on.
+local function location_for(request, limit)
+    local settings, size = request.settings, size_class(limit)
+    local protocol, streams = settings["backend-protocol"], settings["proxy-request-buffering"] == false
     if protocol == "GRPC" or protocol == "GRPCS" then
         return "@grpc"
-    elseif settings["mirror-target"] then
-        return "@mirrored"
-    elseif find(settings["proxy-next-upstream"] or "", "http_500") then
-        return "@retry_errors"
-    elseif find(settings["proxy-next-upstream"] or "", "http_50[234]") then
-        return "@retry"
-    elseif settings["proxy-request-buffering"] == false and (length or limit == 0) then
-        return "@stream"
     end
-    return location_of_size(limit)
+    local takes_two_turns = request.pages or settings.is_paced or (streams and size ~= "any" and ngx.var.request_method ~= "GET")
+    if takes_two_turns then
+        require("second_turn").prepare(request)
+    end
+    if settings["mirror-target"] then -- nginx reads the whole body for a mirror
+        request.after_reading = takes_two_turns and "@turn_mirrored" or "@mirrored"
+        return size == "any" and request.after_reading or "@read_" .. size
+    elseif takes_two_turns then
+        return "@turn_" .. size
+    end
+    return streams and size == "any" and "@stream" or "@body_" .. size
 end
 
 local schemes = {HTTPS = "https", GRPC = "grpc", GRPCS = "grpcs"}
@@ -359,14 +358,16 @@ local function prepare_connection(settings, global, captures)
     if settings["connection-proxy-header"] then
         var.ingress_connection = settings["connection-proxy-header"]
     end
-    if settings["proxy-ssl-name"] then
+    if settings["proxy-ssl-server-name"] == false then
+        var.ingress_ssl_name = ""
+    elseif settings["proxy-ssl-name"] then
         var.ingress_ssl_name = paths.expand(settings["proxy-ssl-name"])
     end
     if settings.pair and var.ingress_secured == "" then
         var.ingress_pair = settings.pair
         var.ingress_server = var.ingress_server == "backend" and "alone" or var.ingress_server
     end
-    if settings["limit-rate"] and settings["limit-rate"] > 0 then
+    if settings.is_paced then
         var.limit_rate = settings["limit-rate"] * 1024
         var.ingress_rate_after = (settings["limit-rate-after"] or 0) * 1024
     end
@@ -435,7 +436,7 @@ local function serve(document, location, path, captures, request)
     if settings["upstream-vhost"] then
         var.ingress_host = paths.expand(settings["upstream-vhost"], captures)
     elseif var.ingress_server ~= "backend" then
-        var.ingress_ssl_name = string.gsub(var.ingress_server, ":%d+$", "")
+        var.ingress_ssl_name = string.gsub(balancer.external_name(backend), ":%d+$", "")
     end
     prepare_connection(settings, document.global, captures)
     request.hash = settings["upstream-hash-by"] and paths.expand(settings["upstream-hash-by"], captures)
@@ -445,15 +446,12 @@ local function serve(document, location, path, captures, request)
     if location.rewrite then
         paths.rewrite(location.rewrite, captures)
     end
-    local next = location_for(settings, limit, length)
+    request.pages = settings.errors and pages or nil
+    local next = location_for(request, limit)
     if next == "@grpc" and var.ingress_server == "backend" then
         var.ingress_server = "grpc"
     end
-    if settings.errors and pages and next ~= "@grpc" then
-        require("error_pages").watch(request, pages)
-        next = "@errors"
-    end
-    return enter(location, request, limit_body(request, next, limit))
+    return enter(location, request, next)
 end
 
 -- Is the Host header the host that the request is routed by, with at most a port? Backends and auth-url get that header, also inside URLs,

@@ -26,8 +26,8 @@ local function classify(request)
         return is_error and request and request.location and request.location.backend, status, REFUSED
     end
     local tries = ngx.var.upstream_header_time -- a list, with "-" for each try that got no valid header
-    if tries and request and request.pages then
-        return nil -- counted in the second turn: see error_pages.lua
+    if tries and request and request.has_second_turn then
+        return nil -- counted in the second turn: see second_turn.lua
     elseif tries and byte(tries, -1) ~= DASH and status ~= CLIENT_LEFT then
         return backend, status, ANSWERED
     elseif is_error then
