@@ -139,6 +139,18 @@ bool backends_include_service(const struct backends *b, const char *service_key)
     return strmap_has(&b->served, service_key);
 }
 
+static bool is_external(const struct kube_object *service)
+{
+    return service && same_text(json_str_or(service->json, "spec.type", ""), "ExternalName");
+}
+
+bool backends_is_external(const struct backends *b, const char *backend)
+{
+    cleanup_free char *key = service_of_backend(backend);
+    cleanup_object struct kube_object *service = informer_get(b->services, key);
+    return is_external(service);
+}
+
 cJSON *backends_copy_endpoints(struct backends *b, const char *backend)
 {
     cleanup_free char *key = service_of_backend(backend);
@@ -209,7 +221,7 @@ static bool update_slice(const struct update *u, const char *backend, const char
 static void update_backend(const struct update *u, const char *backend,
                            const struct kube_object_list *slices)
 {
-    if (!u->service || same_text(json_str_or(u->service->json, "spec.type", ""), "ExternalName")) {
+    if (!u->service || is_external(u->service)) {
         const cJSON *service = u->service ? u->service->json : NULL;
         put_value(u, backend, model_endpoints(backend, service, slices), false);
         return;

@@ -141,6 +141,19 @@ static void report_ingress(struct controller *c, const struct ingress *i,
         report(c, i->object, "Normal", "Sync", "Scheduled for sync");
 }
 
+/* The relay has no addresses for an ExternalName, so nginx serves such a host. */
+static void warn_of_external_passthrough(struct controller *c, const struct ingress *i,
+                                         struct buf *warnings)
+{
+    for (size_t n = 0; ingress_setting_flag(&i->settings, "ssl-passthrough") && n < i->location_count; n++) {
+        const char *backend = i->locations[n].backend;
+        if (backend && same_text(i->locations[n].path, "/") && backends_is_external(c->backends, backend)) {
+            buf_adds(warnings, "ssl-passthrough is not supported for ExternalName Services and has no effect\n");
+            return;
+        }
+    }
+}
+
 static void translate(struct round *r)
 {
     informer_list(r->c->ingresses, &r->objects);
@@ -163,6 +176,7 @@ static void translate(struct round *r)
                         json_get(r->c->global.document, "global-allowed-response-headers"));
         controller_check_backend_tls(r->c, ingress);
         ingress_warn_without_pages(ingress, *r->c->options.default_backend, &warnings);
+        warn_of_external_passthrough(r->c, ingress, &warnings);
         report_ingress(r->c, ingress, &warnings);
     }
     model_sort(r->ingresses, r->count);

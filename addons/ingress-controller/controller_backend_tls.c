@@ -80,11 +80,7 @@ void controller_check_backend_tls(struct controller *c, struct ingress *i)
     for (size_t n = 0; ingress_setting_flag(&i->settings, "relay-tls") && n < i->location_count;
          n++) {
         const char *backend = i->locations[n].backend;
-        if (!backend)
-            continue;
-        cleanup_free char *key = mem_strndup(backend, (size_t)(strrchr(backend, '/') - backend));
-        cleanup_object struct kube_object *service = informer_get(c->services, key);
-        if (service && same_text(json_str_or(service->json, "spec.type", ""), "ExternalName"))
+        if (backend && backends_is_external(c->backends, backend))
             ingress_settings_close(&i->settings,
                                    "proxy-ssl-verify, proxy-ssl-protocols and proxy-ssl-ciphers "
                                    "are not supported for ExternalName Services");

@@ -96,6 +96,7 @@ static const char *const ignored_keys[] = {"access-log-params",
                                            "enable-aio-write",
                                            "enable-auth-access-log",
                                            "enable-brotli",
+                                           "enable-global-auth",
                                            "enable-multi-accept",
                                            "enable-ocsp",
                                            "enable-serial-reloads",
@@ -180,10 +181,10 @@ static void read_key(const cJSON *data, const cJSON *key, const struct setting_r
     const struct setting *of_own = setting_find(keys, ARRAY_LEN(keys), key->string),
                          *known = of_own ? of_own : ingress_setting_of_key(key->string, false);
     cleanup_free char *label = mem_printf("ConfigMap key %.100s", key->string);
-    if (known)
-        setting_read(known, label, key->valuestring, of_own ? own : defaults);
-    else if (is_ignored(key->string))
+    if (is_ignored(key->string))
         buf_printf(own->warnings, "%s is ignored, which is harmless\n", label);
+    else if (known)
+        setting_read(known, label, key->valuestring, of_own ? own : defaults);
     else
         read_unknown(data, key, label, own, defaults);
 }

@@ -15,15 +15,13 @@
 
 #define DOMAIN "nginx.ingress.kubernetes.io"
 #define PREFIX DOMAIN "/"
-/* What answers' headers may take together: see nginx/forward.conf. */
-#define BUFFER_MAX (64 << 10)
 #define METHODS "GET,HEAD,POST,PUT,PATCH,DELETE,CONNECT,OPTIONS,TRACE"
 #define ALLOWLISTS "allowlist-source-range,whitelist-source-range"
 
 static const struct setting annotations[] = {
     {"affinity", TRAFFIC, SETTING_CHOICE("cookie")},
     {"affinity-canary-behavior", TRAFFIC, SETTING_CHOICE("sticky,legacy")},
-    {"affinity-mode", TRAFFIC, SETTING_CHOICE("balanced,persistent")},
+    {"affinity-mode", HARMLESS, SETTING_CHOICE("persistent")},
     {"allowlist-source-range", ACCESS, {.kind = VALUE_RANGES}},
     {"app-root", TRAFFIC, {.kind = VALUE_PATH}},
     {"auth-always-set-cookie", TRAFFIC, {.kind = VALUE_FLAG}},
@@ -98,7 +96,7 @@ static const struct setting annotations[] = {
     {"limit-rpm", ACCESS, SETTING_NUMBER(0, 10000000)},
     {"limit-rps", ACCESS, SETTING_NUMBER(0, 10000000)},
     {"limit-whitelist", TRAFFIC, {.kind = VALUE_RANGES}},
-    {"load-balance", HARMLESS, {.kind = VALUE_TEXT}},
+    {"load-balance", HARMLESS, SETTING_CHOICE("round_robin")},
     {"mirror-host", TRAFFIC, {.kind = VALUE_TEXT}},
     {"mirror-request-body", PROTECTIVE, SETTING_FLAG_OR("false")},
     {"mirror-target", TRAFFIC, {.kind = VALUE_URL}},
@@ -107,16 +105,16 @@ static const struct setting annotations[] = {
     {"opentelemetry-trust-incoming-span", HARMLESS, {.kind = VALUE_FLAG}},
     {"permanent-redirect", PROTECTIVE, {.kind = VALUE_TARGET}},
     {"permanent-redirect-code", TRAFFIC, SETTING_NUMBER(300, 308)},
-    {"preserve-trailing-slash", HARMLESS, {.kind = VALUE_FLAG}},
+    {"preserve-trailing-slash", HARMLESS, SETTING_CHOICE("true")},
     {"proxy-body-size", PROTECTIVE, {.kind = VALUE_SIZE, .strict = "1"}},
-    {"proxy-buffer-size", TRAFFIC, {.kind = VALUE_SIZE}},
+    {"proxy-buffer-size", HARMLESS, {.kind = VALUE_SIZE}},
     {"proxy-buffering", HARMLESS, {.kind = VALUE_FLAG}},
     {"proxy-buffers-number", HARMLESS, {.kind = VALUE_TEXT}},
     {"proxy-busy-buffers-size", HARMLESS, {.kind = VALUE_SIZE}},
     {"proxy-connect-timeout", TRAFFIC, {.kind = VALUE_SECONDS}},
     {"proxy-cookie-domain", TRAFFIC, {.kind = VALUE_REPLACEMENT}},
     {"proxy-cookie-path", PROTECTIVE, {.kind = VALUE_REPLACEMENT}},
-    {"proxy-http-version", HARMLESS, SETTING_CHOICE("1.0,1.1")},
+    {"proxy-http-version", HARMLESS, SETTING_CHOICE("1.1")},
     {"proxy-max-temp-file-size", HARMLESS, {.kind = VALUE_SIZE}},
     {"proxy-next-upstream", TRAFFIC, {.kind = VALUE_TEXT}},
     {"proxy-next-upstream-timeout", TRAFFIC, SETTING_NUMBER(0, 86400)},
@@ -279,6 +277,17 @@ static void check_next_upstream(const struct ingress_settings *s, struct buf *wa
     }
 }
 
+/* nginx passes gRPC on by a module of its own, without buffering, mirrors or a second turn. */
+static void check_grpc(const struct ingress_settings *s, struct buf *warnings)
+{
+    static const char *const names[] = {"custom-http-errors", "limit-rate", "mirror-target"};
+    if (!one_of(json_str_or(s->document, "backend-protocol", ""), "GRPC,GRPCS"))
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        if (ingress_setting_is_on(s, names[i]))
+            buf_printf(warnings, "annotation " PREFIX "%s has no effect with gRPC\n", names[i]);
+}
+
 static void check_detail(struct ingress_settings *s, const cJSON *all, const char *name,
                          struct buf *warnings)
 {
@@ -367,11 +376,7 @@ static void check_together(struct ingress_settings *s, const cJSON *all, struct 
     check_passthrough(s);
     check_backend_tls(s);
     check_next_upstream(s, warnings);
-    if (json_int(s->document, "proxy-buffer-size", 0) > BUFFER_MAX)
-        buf_printf(warnings,
-                   "annotation " PREFIX
-                   "proxy-buffer-size: the headers of an answer may have %d KB\n",
-                   BUFFER_MAX >> 10);
+    check_grpc(s, warnings);
 }
 
 /* The defaults, and their problems, that an Ingress does not replace. */

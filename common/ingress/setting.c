@@ -100,14 +100,15 @@ void setting_read(const struct setting *s, const char *label, const char *text,
                   const struct setting_results *to)
 {
     cleanup_free char *word = trimmed(text), *mistake = NULL;
-    if (!*word || s->meaning == HARMLESS)
+    if (!*word)
         return;
-    if (s->meaning == UNENFORCED) {
+    if (s->meaning == UNENFORCED || s->meaning == HARMLESS) {
         if (setting_is_off(word) || (s->form.choices && one_of(word, s->form.choices))) {
             cJSON_DeleteItemFromObjectCaseSensitive(to->problems, s->name);
             return;
         }
-        mistake = mem_printf("%s is not supported, and may be needed for protection", label);
+        mistake = mem_printf("%s is not supported%s", label,
+                             s->meaning == HARMLESS ? "" : ", and may be needed for protection");
     } else {
         cJSON *value = annotation_value(&s->form, word);
         if (value) {

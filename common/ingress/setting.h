@@ -7,11 +7,11 @@
 
 enum setting_meaning {
     TRAFFIC,    /* protects nothing: an invalid value has no effect */
-    HARMLESS,   /* protects nothing, and is ignored */
+    HARMLESS,   /* protects nothing, and is not implemented: a warning, unless it is off or in
+                   form.choices, which are the values that describe what happens anyway */
     PROTECTIVE, /* an invalid value is replaced by form.strict; without that, it is a problem */
     ACCESS,     /* protective, and decides by itself whether a request is served */
-    UNENFORCED, /* protective, but not implemented: a problem, unless it is off or in form.choices
-                 */
+    UNENFORCED, /* like HARMLESS, but protective: a problem in place of the warning */
     ROUTE,      /* an invalid value would lead requests elsewhere, and is a problem */
 };
 struct setting {
