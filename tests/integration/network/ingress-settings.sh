@@ -110,7 +110,7 @@ test_annotations() {
 
 check_with_config_map() {
     local -A probes=()
-    configure "$(settings_like '[a-z]')" < <(each_kind print_ingresses)
+    configure "$(kind=service settings_like '[a-z]')" < <(each_kind print_ingresses)
     each_kind start_probe
     wait "${!probes[@]}"
     each_kind check_result
@@ -120,9 +120,11 @@ test_keys() { each_case "$WITH_KEYS" check_key; }
 
 # An annotation's name is also a key, which sets its default.
 check_default() {
-    local key_prefix
-    key_prefix=$(option key-prefix)
-    [ "$(option default)" = no ] || side=with setting=$key_prefix${setting#@} kind=service check_with_config_map
+    case $(option default) in
+    no) ;;
+    global) side=with setting=global-${setting#@} others=${others//@/global-} check_with_config_map ;;
+    *) side=with setting=${setting#@} check_with_config_map ;;
+    esac
 }
 test_defaults() { each_case "$ONLY_ANNOTATIONS" check_default; }
 
@@ -134,7 +136,7 @@ test_unsupported() {
     delete_ingresses
     # An event has room for a few warnings, and for one reason to close Ingresses.
     while read -r -u 3 keys; do
-        configure "${keys// /=17 & }=17" </dev/null
+        configure "${keys// /=17$'\n'}=17" </dev/null
         for key in $keys; do check_reported ingress-nginx-controller "$key"; done
     done 3< <({ ignored_keys && names_of HARMLESS | tr -d @; } | xargs -n 10 && names_of UNENFORCED | grep -v @)
 }

@@ -54,8 +54,8 @@ body_handling() {
 }
 # 500 kB need at least three seconds at 100 kB/s, because nginx counts whole seconds and starts with the share of one.
 pace() { write_out '%{size_download} %{time_total}' "/?bytes=500000${1:-}" | awk '{print $1 != 500000 ? "cut" : $2 < 2.5 ? "fast" : "slow"}'; }
-compressed_size() { write_out '%{size_download}' '/?bytes=100000' -H 'Accept-Encoding: gzip'; }
-compression() { (($(compressed_size) > 20000)) && echo weak || echo strong; }
+# A gzip header says whether the fastest or the best level was used (XFL in RFC 1952).
+compression() { ask / -H 'Accept-Encoding: gzip' | od -An -j 8 -N 1 -tu1 | sed 's/ *4/fastest/; s/ *2/best/'; }
 # Sends the text, and waits for nginx to close the connection.
 after_sending() {
     local connection

@@ -7,7 +7,7 @@
 declare -A KIND_ANNOTATIONS=([https]='@backend-protocol=HTTPS' [external-https]='@backend-protocol=HTTPS'
     [verified]='@backend-protocol=HTTPS & @proxy-ssl-verify=on & @proxy-ssl-secret=ca & @proxy-ssl-name=backend.test')
 
-# Prints the members of a YAML map for "NAME=VALUE & NAME=VALUE ...". Of two equal names, the later one counts.
+# Prints the members of a YAML map for "NAME=VALUE & NAME=VALUE ...", or for lines of these. Of two equal names, the later one counts.
 yaml_members() {
     local item name
     local -A values=()
