@@ -16,7 +16,8 @@ ffi.cdef([[
         struct ingress_upstream *upstream;
     };
     struct ingress_tcp_info {
-        uint8_t state, ca_state, retransmits, probes, flags[4]; uint32_t timers_and_sizes[4], unacked, counts_and_times[7], last_ack_recv_ms;
+        uint8_t state, ca_state, retransmits, probes, flags[4];
+        uint32_t timers_and_sizes[4], unacked, counts_and_times[7], last_ack_recv_ms;
     };
     extern char ngx_event_timer_rbtree[1];
     void ngx_rbtree_delete(void *tree, void *node);

@@ -20,6 +20,7 @@ each_case() {
         number=$((number + 1))
         [[ $line != \[* ]] || section=" ${line//[][]/} "
         [[ $line == [@a-z]* && $line =~ ${ONLY:-.} ]] || continue
+        # shellcheck disable=SC2034 # the last two are used as ${!side}
         IFS=$'\t' read -r setting others probe without with <<<"${line// | /$'\t'}"
         [[ $others != - ]] || others=
         [[ ! "$setting & $others" =~ $1 ]] || "${@:2}"

@@ -9,11 +9,11 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/integration/network/ingress-protection/setup.sh
 . tests/integration/network/ingress/backends.sh
-PAUSE=${PAUSE:-70} LARGE=100000000
+PAUSE=${PAUSE:-70} LARGE=100000000 READ_TIMEOUT=$((2 * PATIENCE))
 ROUTES='service external https external-https verified pages limited route'
 
 add_routes() {
-    local kind short='@proxy-read-timeout=2'
+    local kind short=@proxy-read-timeout=$READ_TIMEOUT
     for kind in service external https external-https verified; do backend_ingress $kind $kind "$short"; done
     backend_ingress pages service "$short & @custom-http-errors=404 & @default-backend=service-assistant"
     backend_ingress limited service "$short & @limit-rate=1000000"
@@ -78,12 +78,15 @@ for notes in "${vanishing[@]}"; do prerequisite "the $notes client gets a respon
 sleep 1 # for the windows to fill
 remotely ip address flush dev far
 
+check_lacks "nginx keeps no response in a file" /tmp/proxy find "/proc/$(nginx_worker)/fd/" -ignore_readdir_race -printf '%l\n'
+
 echo "# backends that die"
 for route in $ROUTES; do
     for protocol in http1 http2; do
         check_equal "$route, $protocol: a whole response ends cleanly" "200 complete" "$(outcome $protocol "$route" '/?bytes=300000')"
         for end in framing={chunks,length}\&end={close,reset}; do
-            check_equal "$route, $protocol, $end: the client gets an error" "200 broken" "$(outcome $protocol "$route" "/?bytes=300000&$end")"
+            check_equal "$route, $protocol, $end: the client gets an error" "200 broken" \
+                "$(outcome $protocol "$route" "/?bytes=300000&$end")"
         done
     done
 done
@@ -99,9 +102,8 @@ direct_sum() { request "http://10.1.2.11/?bytes=$1" | cksum; }
 # The backend has sent everything, and the rest waits in nginx's buffer.
 for route in service https; do
     check_equal "$route: a pause just before the end is no time-out of the backend" "$(direct_sum 120000)" \
-        "$(node tests/integration/network/ingress/paused-stream.js $route.test '/?bytes=120000' 4 | cksum)"
+        "$(node tests/integration/network/ingress/paused-stream.js $route.test '/?bytes=120000' $((READ_TIMEOUT + 2)) | cksum)"
 done
-check_lacks "nginx keeps no response in a file" /tmp/proxy ls -l "/proc/$(nginx_worker)/fd/"
 whole=$(direct_sum $LARGE)
 for notes in "${paused[@]}"; do
     eventually $((PAUSE + 60)) test -s "$work/$notes.sum"

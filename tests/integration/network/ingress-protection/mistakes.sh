@@ -84,8 +84,10 @@ for how in status status_tls; do
     check_equal "$how: and with error pages" "200 413" "$(upload with-pages 60000) $(upload with-pages 70000)"
 done
 unset how
-check_equal "ssl-ciphers refuses other suites, and allows TLS 1.3" "403 200 200" "$(status_tls ciphers / --tls-max 1.2 --ciphers AES128) \
+check_equal "ssl-ciphers refuses other suites, and allows TLS 1.3" "000 200 200" "$(status_tls ciphers / --tls-max 1.2 --ciphers AES128) \
 $(status_tls ciphers / --tls-max 1.2 --ciphers AESGCM+AES256) $(status_tls ciphers)"
+check_equal "ssl-ciphers also applies after another host's handshake" 403 \
+    "$(status_tls nobody / -H 'Host: ciphers.test' --tls-max 1.2 --ciphers AES128)"
 check_equal "a default backend needs the password too" "401 200" "$(status maintenance) $(status maintenance / -u alice:word)"
 check_lacks "a client that its address lets in cannot name a user" root get either / -f --interface 10.1.2.3 -H 'X-User: root'
 check_equal "no other Ingress serves the paths of a rejected one that has access rules" "200 404 404" \

@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034
 # Sourced: the names in the controller's tables of settings. An annotation's name begins with @.
 CASES=tests/integration/network/ingress-settings/cases.txt
 

@@ -53,7 +53,9 @@ body_handling() {
         sed 's/^6$/buffered/; s/^11$/streamed/'
 }
 # 500 kB need at least three seconds at 100 kB/s, because nginx counts whole seconds and starts with the share of one.
-pace() { write_out '%{size_download} %{time_total}' "/?bytes=500000${1:-}" | awk '{print $1 != 500000 ? "cut" : $2 < 2.5 ? "fast" : "slow"}'; }
+pace() {
+    write_out '%{size_download} %{time_total}' "/?bytes=500000${1:-}" | awk '{print $1 != 500000 ? "cut" : $2 < 2.5 ? "fast" : "slow"}'
+}
 # A gzip header says whether the fastest or the best level was used (XFL in RFC 1952).
 compression() { ask / -H 'Accept-Encoding: gzip' | od -An -j 8 -N 1 -tu1 | sed 's/ *4/fastest/; s/ *2/best/'; }
 # Sends the text, and waits for nginx to close the connection.
@@ -76,7 +78,8 @@ stream_limit() {
 mirrored() {
     local id=$name-$RANDOM
     code "${1:-/}" -H "X-Request-ID: $id" >/dev/null
-    PATIENCE=1 eventually 1 test -s "$work/$id.mirrored" && sed 's/-assistant.*//; s/^\(service\|external\|https\)$/assistant/' "$work/$id.mirrored"
+    PATIENCE=1 eventually 1 test -s "$work/$id.mirrored" &&
+        sed 's/-assistant.*//; s/^\(service\|external\|https\)$/assistant/' "$work/$id.mirrored"
 }
 # The log is written in order, so a later request for an unknown host shows that this one would be there.
 logged() {

@@ -17,7 +17,8 @@ yaml_members() {
     for name in "${!values[@]}"; do printf "%s: '%s', " "$name" "${values[$name]}"; done
 }
 
-# backend_ingress NAME KIND SETTINGS [SUFFIX [PATH]]: an Ingress for the Service KIND, or KIND-SUFFIX. It has a certificate if $has_tls is set.
+# backend_ingress NAME KIND SETTINGS [SUFFIX [PATH]]: an Ingress for the Service KIND, or KIND-SUFFIX.
+# It has a certificate if $has_tls is set.
 backend_ingress() {
     local text
     text=$(ingress "$1" "$(yaml_members "${KIND_ANNOTATIONS[$2]:-} & $3")" "$2${4:+-$4}" "${5:-/}")
