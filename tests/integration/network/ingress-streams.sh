@@ -2,7 +2,7 @@
 # A response through the ingress controller arrives whole or ends with an error: with readers that pause or vanish, and with backends
 # that die. The real controller and its nginx run against a control plane without nodes.
 # Usage: [PAUSE=SECONDS] ingress-streams.sh. The default is longer than nginx's usual time-outs.
-# suite: tier=full seconds=100 covers=addons/ingress-controller
+# suite: tier=full seconds=85 covers=addons/ingress-controller
 [ "${1:-}" != --help ] || { sed -n '2,4s/^# //p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/integration/network/ingress/image.sh
