@@ -65,12 +65,6 @@ static struct kube_object *find_service(const struct gateway_input *in, const ch
     return key ? in->service(in->ctx, key) : NULL;
 }
 
-static bool is_external(const struct gateway_input *in, const char *backend)
-{
-    cleanup_object struct kube_object *service = find_service(in, backend);
-    return service && same_text(json_str_or(service->json, "spec.type", ""), "ExternalName");
-}
-
 static bool has_tls_policy(const struct gateway_input *in, const char *backend)
 {
     cleanup_object struct kube_object *service = find_service(in, backend);
@@ -121,8 +115,7 @@ static void check_request_headers(const cJSON *modifier, cJSON *found)
 }
 
 /* filters: the rule itself, or those of one of its backends. */
-static void check_filters(const struct gateway_input *in, const cJSON *rule, const cJSON *filters,
-                          cJSON *found)
+static void check_filters(const cJSON *rule, const cJSON *filters, cJSON *found)
 {
     const cJSON *mirror, *mirrors = json_get(filters, "mirrors");
     int inherited = filters == rule ? 0 : cJSON_GetArraySize(json_get(rule, "mirrors"));
@@ -137,7 +130,6 @@ static void check_filters(const struct gateway_input *in, const cJSON *rule, con
             "mirroring a request that is redirected");
     cJSON_ArrayForEach (mirror, mirrors) {
         const char *backend = json_str_or(mirror, "backend", "");
-        note_if(found, is_external(in, backend), "a mirror to an ExternalName Service");
         note_if(found, json_get(json_get(rule, "h2c"), backend) != NULL,
                 "h2c for a mirror (it gets HTTP/1.1)");
     }
@@ -147,16 +139,13 @@ static void check_rule(const struct gateway_input *in, enum route_kind kind,
                        const struct http_rule *rule, cJSON *found)
 {
     const cJSON *item;
-    bool has_timeouts = cJSON_GetArraySize(json_get(rule->document, "timeouts")) > 0;
     cJSON_ArrayForEach (item, rule->matches)
         note_if(found, one_of(json_str_or(item, "method", "GET"), "TRACE,CONNECT"),
                 "the methods TRACE and CONNECT");
-    check_filters(in, rule->document, rule->document, found);
+    check_filters(rule->document, rule->document, found);
     cJSON_ArrayForEach (item, json_get(rule->document, "backends")) {
         const char *backend = item->child->valuestring;
-        check_filters(in, rule->document, cJSON_GetArrayItem(item, 2), found);
-        note_if(found, has_timeouts && is_external(in, backend),
-                "timeouts for an ExternalName Service");
+        check_filters(rule->document, cJSON_GetArrayItem(item, 2), found);
         note_if(found, kind == ROUTE_TCP && has_tls_policy(in, backend),
                 "a BackendTLSPolicy for a TCPRoute (no TLS is added)");
     }

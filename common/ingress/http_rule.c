@@ -177,8 +177,6 @@ static bool read_timeout(const cJSON *rule, const char *path, const char *key, c
         ms = DURATION_MAX;
     if (ms > 0)
         json_set_int(out, key, ms);
-    else
-        json_set_bool(out, "disabled", true); /* for gateway_unsupported.c */
     return true;
 }
 

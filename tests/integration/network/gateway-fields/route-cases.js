@@ -199,7 +199,7 @@ const corsRows = [
 const MIRRORED = [A, 'mirror b:80 .*', '!mirror none'];
 const SOMETIMES = [A, 'mirror b:80 .*', 'mirror none'];
 const NEVER = [A, '!mirror b:80 .*'];
-const mirroring = (repeat, given) => ({ request: { mirror: true, repeat }, given, backends: ['Service', 'HTTPS'] });
+const mirroring = (repeat, given) => ({ request: { mirror: true, repeat }, given, backends: ['Service', 'ExternalName', 'HTTPS'] });
 const mirrorRows = [
   unsupported('backendRef.group', 'example.com', MIRRORED, [...NEVER, invalidKind('HTTPRoute')], mirroring(1)),
   unsupported('backendRef.kind', 'Bucket', MIRRORED, [...NEVER, invalidKind('HTTPRoute')], mirroring(1)),
@@ -211,13 +211,11 @@ const mirrorRows = [
   effect('fraction.denominator', 4, MIRRORED, SOMETIMES, mirroring(10, { fraction: { numerator: 2, denominator: 2 } })),
 ];
 
-const slow = (part) => ({ request: { headers: { 'x-slow': part } }, backends: ['Service', 'HTTPS', 'h2c'] });
+const slow = (part) => ({ request: { headers: { 'x-slow': part } } });
 const timeoutRows = ['request', 'backendRequest'].flatMap((field) => [
   effect(field, '300ms', A, 'status 504', slow('start')),
   effect(field, '0s', 'status 504', A, { ...slow('start'), label: 'zero', given: { [field]: '300ms' } }),
   effect(field, '500ms', [A, '!cut off'], ['status 200', 'cut off'], { ...slow('body'), label: 'stalled body' }),
-  unsupported(field, '300ms', A, [A, ignored('HTTPRoute', 'timeouts')], { ...slow('start'), backends: ['ExternalName'] }),
-  unsupported(field, '0s', A, [A, ignored('HTTPRoute', 'timeouts')], { label: 'zero', backends: ['ExternalName'] }),
 ]);
 
 const httpRows = [
@@ -239,8 +237,6 @@ const httpRows = [
     ...inShop(filter(place, 'URLRewrite', {}, pathRows((path) => `path ${path}\\?x=1`))),
     ...filter(place, 'CORS', { allowOrigins: [ORIGIN] }, corsRows),
     ...filter(place, 'RequestMirror', mirrorTo('b').requestMirror, mirrorRows),
-    unsupportedFilter(place, 'RequestMirror', mirrorTo('b').requestMirror, [...NEVER, ignored('HTTPRoute', 'mirror')],
-      { request: { mirror: true }, backends: ['ExternalName'] }),
     unsupportedFilter(place, 'RequestMirror', mirrorTo('b').requestMirror, [A, 'mirror b:80 via HTTP/1.1', ignored('HTTPRoute', 'h2c')],
       { request: { mirror: true }, backends: ['h2c'], protocols: 'any' }),
     ...filter(place, 'RequestMirror', { backendRef: { name: 'nobody', namespace: 'service-far', port: 80 } }, [
