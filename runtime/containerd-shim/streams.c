@@ -173,9 +173,9 @@ bool streams_started(struct streams *s, bool ok, bool lasting, struct error **er
         for (int i = 1; lasting && !s->piped && i < 3; i++)
             if (*s->path[i])
                 s->hold[i] = open(s->path[i], O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-        /* containerd ends an attach with input at the end of one output, and drops the rest of the
-         * other. */
-        for (int i = 1; lasting && *s->path[0] && i < 3; i++)
+        /* When one output ends, as for `cat >file`, containerd drops the rest of the input. In an
+         * attach it also drops the rest of the other output. */
+        for (int i = 1; *s->path[0] && i < 3; i++)
             s->writers[i] = open(s->path[i], O_WRONLY | O_NONBLOCK | O_CLOEXEC);
     }
     console_close(&s->console);

@@ -137,6 +137,8 @@ for version in 1.27 1.33 1.36; do
     check_equal "stdin" hi "$(echo hi | timeout 40 "$KUBECTL" -n "$NS" exec -i one -- cat)"
     check_equal "1 MB there and back" "$(sha256sum <"$WORK/data")" \
         "$(timeout 60 "$KUBECTL" -n "$NS" exec -i one -- cat <"$WORK/data" | sha256sum)"
+    timeout 60 "$KUBECTL" -n "$NS" exec -i one -- sh -c 'exec >/tmp/input; sleep 0.5; exec cat' <"$WORK/data"
+    check_equal "a command that closes its output gets all input" "$(sha256sum <"$WORK/data")" "$(kn exec one -- sh -c 'sha256sum </tmp/input')"
     check "cp into the pod" timeout 60 "$KUBECTL" -n "$NS" cp "$WORK/data" one:/tmp/data
     check "cp out of it" timeout 60 "$KUBECTL" -n "$NS" cp one:/tmp/data "$WORK/back"
     check "what came back is what went" cmp "$WORK/data" "$WORK/back"
