@@ -55,6 +55,11 @@ bool tcp_has_unsent(int fd)
     return ioctl(fd, SIOCOUTQNSD, &unsent) == 0 && unsent > 0 && read_info(fd, &info);
 }
 
+void tcp_set_cork(int fd, bool is_on)
+{
+    set_tcp_option(fd, TCP_CORK, is_on);
+}
+
 void tcp_set_reset_on_close(int fd, bool resets)
 {
     const struct linger linger = {.l_onoff = resets};

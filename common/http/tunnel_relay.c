@@ -9,8 +9,10 @@
 #include "common/base/timefmt.h"
 
 enum {
-    /* With a codec's framing, a piece still fits into one TLS record. */
-    PIECE = 16384 - 64,
+    TLS_RECORD = 16384,
+    PIECE = TLS_RECORD - 64, /* with a codec's framing, it still fits into one record */
+    PIECES_PER_TURN = 16,
+    BURST_BYTES = 2 * PIECE, /* within two milliseconds */
     HUNG_UP_MS = 2000,       /* for a server to take more of what a client sent before it left */
     REPLIES_MAX = 1 << 20,   /* answers to pings that their sender does not read */
     RESCUED_MAX = 64L << 20, /* bytes, of all tunnels together */
@@ -24,6 +26,9 @@ struct flow {
     bool has_ended; /* the source sends no more */
     bool is_broken; /* and that was an error */
     bool is_done;   /* nothing is left to pass on, not even the end */
+    bool is_corked;
+    int64_t burst_ms;
+    size_t burst_bytes; /* read since then */
 };
 
 struct relay {
@@ -72,20 +77,32 @@ static bool wants_input(const struct relay *r, const struct flow *flow)
            (flow != &r->up || !codec || !codec->is_ready || codec->is_ready(codec));
 }
 
+static void count_burst(struct flow *flow, size_t len)
+{
+    int64_t now_ms = time_monotonic_ms();
+    if (now_ms - flow->burst_ms > 1) {
+        flow->burst_ms = now_ms;
+        flow->burst_bytes = 0;
+    }
+    flow->burst_bytes += len;
+}
+
 /* Returns whether there was anything. Not inlined, so that a waiting fiber does not keep the
  * buffer. */
 static __attribute__((noinline)) bool fetch(struct relay *r, struct flow *flow)
 {
     bool is_up = flow == &r->up;
-    char piece[PIECE];
-    ssize_t count = is_up ? client_result(httpd_upgrade_read(r->client, piece, PIECE))
+    char piece[TLS_RECORD];
+    ssize_t count = is_up ? client_result(httpd_upgrade_read(r->client, piece, TLS_RECORD))
                           : connection_read(r->server, piece, PIECE);
     if (count < 0) {
         flow->has_ended = true;
         flow->is_broken =
             is_up ? httpd_upgrade_is_broken(r->client) : connection_is_broken(r->server);
     }
-    translate(r, flow, piece, count > 0 ? (size_t)count : 0);
+    size_t len = count > 0 ? (size_t)count : 0;
+    count_burst(flow, len);
+    translate(r, flow, piece, len);
     return count != 0;
 }
 
@@ -154,12 +171,29 @@ static bool pass_end_on(struct relay *r, const struct flow *flow)
     return flow == &r->up ? connection_end_output(r->server) : httpd_upgrade_end_output(r->client);
 }
 
+/* The kernel's cost is per packet, so the pieces of a burst are sent together. */
+static void set_cork(struct relay *r, struct flow *flow, bool is_on)
+{
+    if (flow->is_corked != is_on)
+        tcp_set_cork(flow == &r->up ? connection_fd(r->server) : httpd_upgrade_fd(r->client),
+                     is_on);
+    flow->is_corked = is_on;
+}
+
+static bool move_piece(struct relay *r, struct flow *flow)
+{
+    bool has_fetched = wants_input(r, flow) && fetch(r, flow);
+    if (!backlog(flow) || backlog(flow) >= PIECE / 2)
+        set_cork(r, flow, backlog(flow) > 0);
+    return (backlog(flow) && deliver(r, flow)) || has_fetched;
+}
+
 /* Returns whether anything has happened. */
 static bool advance(struct relay *r, struct flow *flow)
 {
-    bool has_moved = wants_input(r, flow) && fetch(r, flow);
-    if (backlog(flow))
-        has_moved |= deliver(r, flow);
+    bool has_moved = false;
+    for (int i = 0; i < PIECES_PER_TURN && move_piece(r, flow); i++)
+        has_moved = true;
     if (flow->has_ended && !backlog(flow) && !flow->is_done)
         has_moved |= flow->is_done = pass_end_on(r, flow);
     return has_moved;
@@ -202,6 +236,14 @@ static bool wait_for_sockets(struct relay *r)
         fds[1].fd = -1;
     int64_t deadline_ms =
         is_leaving ? time_monotonic_ms() + HUNG_UP_MS : r->checked_ms + TCP_CHECK_PERIOD_MS;
+    /* Runtimes write a few kilobytes at a time. Waking for each would cost every later hop a
+     * packet, so a busy source is left alone for a millisecond. */
+    for (size_t i = 0; i < ARRAY_LEN(flows) && !is_leaving; i++) {
+        if (fds[i].events & POLLIN && flows[i]->burst_bytes >= BURST_BYTES) {
+            fds[i].events &= ~POLLIN;
+            deadline_ms = time_monotonic_ms() + 1;
+        }
+    }
     int ready = fiber_poll(fds, ARRAY_LEN(fds), deadline_ms);
     r->client_hung_up |= (fds[0].revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
     return ready >= 0 && (ready || !is_leaving) &&

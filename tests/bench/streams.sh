@@ -18,7 +18,7 @@ COPY=/dev/shm/copy
 # Each is a label and a command that fails unless all bytes arrive.
 TRANSFERS=(
     "exec, from the pod" "kubectl exec box -- $ZEROS | has_all"
-    "exec, to the pod" "$ZEROS | kubectl exec -i box -- dd of=/dev/null bs=1M status=none"
+    "exec, to the pod" "$ZEROS | kubectl exec -i box -- sh -c 'dd of=/dev/null bs=1M status=none && echo read' | grep -q read"
     "cp, from the pod" "kubectl cp box:/www/file $COPY >/dev/null && stat -c %s $COPY | grep -qx $((MB << 20)) && rm $COPY"
     "port-forward" "coproc kubectl port-forward box :80 && read -r _ _ address _ <&\$COPROC && curl -sf \$address/file | has_all &&
         kill \$COPROC_PID && wait"
