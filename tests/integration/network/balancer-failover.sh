@@ -70,7 +70,11 @@ for address in 10.89.0.1 127.0.0.1; do
     upload[$address]=$!
 done
 sleep 40 # longer than either load balancer waits for a node that is off
-for address in "${!upload[@]}"; do check "an upload through $address waits for a node that does not read" kill -0 "${upload[$address]}"; done
+for address in "${!upload[@]}"; do
+    check "an upload through $address waits for a node that does not read" kill -0 "${upload[$address]}"
+done
 for host in "${!node[@]}"; do ip -n skiff link set "v-$host" down; done
-for address in "${!upload[@]}"; do check "the upload through $address ends when the node is off" eventually 20 has_ended "${upload[$address]}"; done
+for address in "${!upload[@]}"; do
+    check "the upload through $address ends when the node is off" eventually 20 has_ended "${upload[$address]}"
+done
 finish
