@@ -7,7 +7,6 @@
 #include <gnutls/gnutls.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -39,7 +38,6 @@ static struct held {
     struct httpd_stream *stream;
 } held[HELD_MAX];
 static size_t held_count;
-static atomic_bool is_stopping;
 static const char filler[40000];
 
 static void ignore(void *unused)
