@@ -29,7 +29,7 @@ def start_pod(name, script, image="BUSYBOX", restart="Never", stdin=False):
                  "volumeMounts": [{"name": "data", "mountPath": "/data"}]}
     create("Pod", name, spec={"nodeName": HOST, "restartPolicy": restart, "terminationGracePeriodSeconds": 0, "containers": [container],
                               "volumes": [{"name": "data", "hostPath": {"path": DATA}}]})
-    wait_for(name, lambda: "running" in run(*KUBECTL, "get", "pod", name, "-o", "jsonpath={..containerStatuses[0].state}"), 60, 0.3)
+    wait_for(name, lambda: "running" in run(*KUBECTL, "get", "pod", name, "-o", "jsonpath={.status.containerStatuses[*].state}"), 60, 0.3)
     return name
 
 

@@ -2,7 +2,7 @@
 # Each field of the Gateway API changes what happens to a request, or is reported as unsupported. The real controller and its nginx run
 # against a control plane without nodes. The cases are in gateway-fields/*-cases.js.
 # Usage: gateway-fields.sh [REGEX], which selects cases by their names.
-# suite: tier=full seconds=40 covers=addons/ingress-controller,common/ingress
+# suite: tier=full seconds=85 covers=addons/ingress-controller,common/ingress
 [ "${1:-}" != --help ] || { sed -n '2,4s/^# //p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/integration/network/ingress/image.sh

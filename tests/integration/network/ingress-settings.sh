@@ -2,7 +2,7 @@
 # Each annotation and ConfigMap key changes what happens to a request, with each kind of backend, or the user is told that it does not.
 # The real controller and its nginx run against a control plane without nodes. The cases are in ingress-settings/cases.txt.
 # Usage: [PARTS='annotations keys defaults unsupported'] [ONLY=REGEX] ingress-settings.sh, where REGEX chooses lines of that file.
-# suite: tier=full seconds=190 covers=addons/ingress-controller,common/ingress
+# suite: tier=full seconds=400 covers=addons/ingress-controller,common/ingress
 [ "${1:-}" != --help ] || { sed -n '2,4s/^# //p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/integration/network/ingress/image.sh
