@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/thread.h"
 #include <assert.h>
+#include <stdatomic.h>
 #include <grpc/byte_buffer.h>
 #include <grpc/byte_buffer_reader.h>
 #include <grpc/grpc.h>
@@ -171,6 +172,7 @@ struct rpc_call {
     grpc_slice details;
     rpc_done *done;
     void *userdata;
+    atomic_bool has_begun; /* shows ThreadSanitizer the order that gRPC's locks give */
 };
 
 /* The queue gets the call as its tag when the call has ended. */
@@ -208,6 +210,7 @@ static void begin_unary(struct rpc_call *u, struct rpc_client *c, grpc_completio
     ops[5].data.recv_status_on_client.trailing_metadata = &u->trailing;
     ops[5].data.recv_status_on_client.status = &u->status;
     ops[5].data.recv_status_on_client.status_details = &u->details;
+    atomic_store(&u->has_begun, true);
     grpc_call_error started = grpc_call_start_batch(u->call, ops, ARRAY_LEN(ops), u, NULL);
     assert(started == GRPC_CALL_OK);
     (void)started;
@@ -255,6 +258,7 @@ static void *complete_calls(void *queue)
         if (event.type != GRPC_OP_COMPLETE)
             return NULL;
         struct rpc_call *u = event.tag;
+        (void)atomic_load(&u->has_begun);
         cleanup_buf struct buf answer = {0};
         struct error *failure = NULL;
         end_unary(u, &answer, &failure);

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "common/program/crash.h"
@@ -88,6 +89,17 @@ HOOK int close(int fd)
     int result = checked(fd);
     AnnotateIgnoreWritesEnd(__FILE__, __LINE__);
     return result;
+}
+
+/* AF_UNSPEC aborts a connection, which any thread may do. It would count as a new descriptor. */
+HOOK TAIL_CALLS int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t length)
+{
+    static int (*_Atomic checked)(int, __CONST_SOCKADDR_ARG, socklen_t);
+    if (address.__sockaddr__->sa_family == AF_UNSPEC)
+        return (int)syscall(SYS_connect, fd, address.__sockaddr__, length);
+    if (!checked)
+        checked = dlsym(RTLD_NEXT, "connect");
+    return checked(fd, address, length);
 }
 
 /* libuv closes files this way. Unseen, that would make a reused descriptor seem shared. */
