@@ -486,17 +486,22 @@ struct connection *connection_open_unix(const char *path, int timeout_ms, int wa
     return c;
 }
 
+bool connection_failure_is_error(bool is_tls, ssize_t rc)
+{
+    bool is_of_socket = !is_tls || rc == GNUTLS_E_PUSH_ERROR || rc == GNUTLS_E_PULL_ERROR;
+    if (is_of_socket || errno == ECONNRESET)
+        return errno != EPIPE; /* which follows a clean end */
+    /* Many peers close without TLS' close_notify. */
+    return rc != GNUTLS_E_PREMATURE_TERMINATION && rc != GNUTLS_E_INVALID_SESSION;
+}
+
 /* rc: a negative result of GnuTLS, or of the system call with errno. The kernel reports a reset
  * only once, to a read or to a write. */
 static ssize_t classify_failure(struct connection *c, ssize_t rc)
 {
     if (c->tls ? !gnutls_error_is_fatal((int)rc) : errno == EAGAIN || errno == EINTR)
         return 0;
-    bool is_of_socket = !c->tls || rc == GNUTLS_E_PUSH_ERROR || rc == GNUTLS_E_PULL_ERROR;
-    if (is_of_socket || errno == ECONNRESET)
-        c->is_broken |= errno != EPIPE; /* which follows a clean end */
-    else /* many servers close without TLS' close_notify */
-        c->is_broken |= rc != GNUTLS_E_PREMATURE_TERMINATION && rc != GNUTLS_E_INVALID_SESSION;
+    c->is_broken |= connection_failure_is_error(c->tls != NULL, rc);
     return -1;
 }
 

@@ -51,6 +51,8 @@ ssize_t connection_write(struct connection *c, const void *bytes, size_t len);
 ssize_t connection_read(struct connection *c, void *bytes, size_t len);
 /* After -1: whether that was an error, such as a reset, and not the end of the server's data. */
 bool connection_is_broken(const struct connection *c);
+/* The same for any socket. rc is the fatal result of a read or write, before which errno was 0. */
+bool connection_failure_is_error(bool is_tls, ssize_t rc);
 /* Tells the server that nothing more is sent. Returns false if it must be called again once the
  * connection can be written. */
 bool connection_end_output(struct connection *c);

@@ -11,6 +11,7 @@
 #include "common/http/httpd_internal.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/http/connection.h"
 #include "common/http/reverse.h"
 
 /* Frees the thread of a client that has stopped reading. */
@@ -38,10 +39,7 @@ static ssize_t classify_io_result(struct httpd_upgrade *u, ssize_t n)
     bool later = u->connection->tls ? !gnutls_error_is_fatal((int)n)
                                     : errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
     u->failed |= !later;
-    /* Many clients close without TLS' close_notify, and EPIPE follows a clean end. */
-    bool is_end = errno == EPIPE || (errno != ECONNRESET && (n == GNUTLS_E_PREMATURE_TERMINATION ||
-                                                             n == GNUTLS_E_INVALID_SESSION));
-    u->is_broken |= !later && !is_end;
+    u->is_broken |= !later && connection_failure_is_error(u->connection->tls != NULL, n);
     return later ? HTTPD_UPGRADE_LATER : HTTPD_UPGRADE_OVER;
 }
 
