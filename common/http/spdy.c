@@ -34,10 +34,10 @@ static uint32_t id_of(size_t stream)
     return (uint32_t)(2 * stream + 1);
 }
 
-static void add_string(struct buf *b, const char *s)
+void spdy_add_string(struct buf *out, const char *text, size_t len)
 {
-    add_u32(b, (uint32_t)strlen(s));
-    buf_adds(b, s);
+    add_u32(out, (uint32_t)len);
+    buf_add(out, text, len);
 }
 
 /* The smallest window will do. No dictionary is set, so the stream says that none is needed. */
@@ -64,8 +64,8 @@ void spdy_open(struct spdy *s, struct buf *out, const char *header, const char *
     for (size_t i = 0; i < n; i++) {
         cleanup_buf struct buf plain = {0}, block = {0};
         add_u32(&plain, 1);
-        add_string(&plain, header);
-        add_string(&plain, values[i]);
+        spdy_add_string(&plain, header, strlen(header));
+        spdy_add_string(&plain, values[i], strlen(values[i]));
         add_compressed(&z, &block, &plain);
         add_control(out, SYN_STREAM, 0, 10 + block.len);
         add_u32(out, id_of(i));

@@ -24,6 +24,8 @@ struct spdy {
     uint32_t at, len; /* of the frame's body */
     size_t streams;
 };
+/* A name or a value as it stands in a header block, before the compression. */
+void spdy_add_string(struct buf *out, const char *text, size_t len);
 /* Opens streams 0 to n - 1, each with one header. Once for a connection: what is opened together
  * shares one compression. */
 void spdy_open(struct spdy *s, struct buf *out, const char *header, const char *const *values,

@@ -1,8 +1,7 @@
 #include "common/http/spdy_headers.h"
-#include <arpa/inet.h>
 #include <string.h>
 #include <zlib.h>
-#include "common/base/buf.h"
+#include "common/http/spdy.h"
 
 enum { HEADERS_MAX = 4096 };
 
@@ -26,18 +25,11 @@ static const char dictionary_text[] =
     "xml,text/plain,text/javascript,publicprivatemax-age=gzip,deflate,sdchcharset=utf-8charset=is"
     "o-8859-1,utf-,*,enq=0.";
 
-static void add_string(struct buf *out, const char *text, size_t len)
-{
-    uint32_t length = htonl((uint32_t)len);
-    buf_add(out, &length, sizeof length);
-    buf_add(out, text, len);
-}
-
 static int set_dictionary(z_stream *z)
 {
     cleanup_buf struct buf dictionary = {0};
     for (const char *word = dictionary_words; *word; word += strcspn(word, ",") + 1)
-        add_string(&dictionary, word, strcspn(word, ","));
+        spdy_add_string(&dictionary, word, strcspn(word, ","));
     buf_adds(&dictionary, dictionary_text);
     return inflateSetDictionary(z, (const Bytef *)dictionary.data, (uInt)dictionary.len);
 }
@@ -55,7 +47,7 @@ bool spdy_first_headers_have(const void *block, size_t len, const char *name, co
         inflate(&z, Z_SYNC_FLUSH);
     inflateEnd(&z);
     cleanup_buf struct buf wanted = {0};
-    add_string(&wanted, name, strlen(name));
-    add_string(&wanted, value, strlen(value));
+    spdy_add_string(&wanted, name, strlen(name));
+    spdy_add_string(&wanted, value, strlen(value));
     return memmem(headers, sizeof headers - z.avail_out, wanted.data, wanted.len) != NULL;
 }
