@@ -156,7 +156,7 @@ static void run_stream_relay(struct api_request *req, void *data)
     struct tunnel_target target = {.server = relay->server,
                                    .path = buf_str(&relay->path),
                                    .tls = backend_kubelets(req->config)->tls,
-                                   .codec = relay->codec};
+                                   .relay = {.codec = relay->codec}};
     cleanup_error struct error *failure = NULL, *err = NULL;
     struct tunnel *t = tunnel_open(req->http, &target, &failure);
     if (t) {

@@ -81,11 +81,9 @@ static void write_headers(const struct httpd_request *r, const struct tunnel_cod
 struct tunnel *tunnel_open(const struct httpd_request *r, const struct tunnel_target *to,
                            struct error **err)
 {
-    struct tunnel t = {.options = {.codec = to->codec,
-                                   .server_has_closed = to->server_has_closed,
-                                   .userdata = to->userdata}};
+    struct tunnel t = {.options = to->relay};
     cleanup_buf struct buf headers = {0};
-    write_headers(r, to->codec, &headers);
+    write_headers(r, to->relay.codec, &headers);
     cleanup_free char *url = mem_printf("%s%s", to->server, to->path);
     const struct http_request request = {.method = httpd_method(r),
                                          .url = url,

@@ -8,15 +8,10 @@
 #include "common/http/tunnel_relay.h"
 
 struct tunnel_target {
-    const char *server;         /* "https://10.89.0.21:10250" or "http://127.0.0.1:4711" */
-    const char *path;           /* with its query, percent-encoded */
-    struct tls_client *tls;     /* borrowed; NULL when the server is no https one */
-    struct tunnel_codec *codec; /* must outlive the tunnel; NULL: bytes are passed on as they are */
-    /* For a server that closes its socket, fd's peer, while its last output is still unread:
-     * whether it has done so. That output is then protected. Asked first when the tunnel opens. May
-     * be NULL. */
-    bool (*server_has_closed)(void *userdata, int fd);
-    void *userdata;
+    const char *server;                /* "https://10.89.0.21:10250" or "http://127.0.0.1:4711" */
+    const char *path;                  /* with its query, percent-encoded */
+    struct tls_client *tls;            /* borrowed; NULL when the server is no https one */
+    struct tunnel_relay_options relay; /* its codec must outlive the tunnel */
 };
 /* Does the client ask for another protocol? */
 bool tunnel_wanted(const struct httpd_request *r);

@@ -240,8 +240,8 @@ static struct tunnel *open_tunnel(struct stream *s, struct error **err)
     cleanup_free char *server = mem_strndup(url, (size_t)(slash - url));
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, make_runtime_tls);
-    struct tunnel_target target = {.server = server, .path = slash, .tls = runtime_tls, .codec = s->codec,
-                                   .server_has_closed = has_runtime_closed, .userdata = s};
+    struct tunnel_target target = {.server = server, .path = slash, .tls = runtime_tls,
+                                   .relay = {.codec = s->codec, .server_has_closed = has_runtime_closed, .userdata = s}};
     return tunnel_open(s->request, &target, err);
 }
 
