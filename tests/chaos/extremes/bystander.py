@@ -47,12 +47,14 @@ class Bystander(threading.Thread):
         for name in ("steady", "rolling"):
             api.must("POST", DEPLOYMENTS, server(name, name, "worker-1"))
             self.wait_for_rollout(name)
-        self.expose("steady", "steady", "NodePort")
-        wait_for("the bystander's Service", lambda: fetch("steady"), retry_on=(RuntimeError,))
+        port = self.expose("steady", "steady", "NodePort")["spec"]["ports"][0]["nodePort"]
+        # Every node must have its rules before the observer counts them.
+        node_ports = [f"{node['status']['addresses'][0]['address']}:{port}" for node in api.must("GET", "/api/v1/nodes")["items"]]
+        wait_for("the bystander's Service", lambda: all(map(fetch, ["steady", *node_ports])), retry_on=(RuntimeError,))
 
     def expose(self, name, selected, kind):
         spec = {"type": kind, "selector": {"server": selected}, "ports": [{"port": 80}]}
-        self.api.must("POST", f"{HOME}/services", {"metadata": {"name": name}, "spec": spec})
+        return self.api.must("POST", f"{HOME}/services", {"metadata": {"name": name}, "spec": spec})
 
     def wait_for_rollout(self, name):
         def is_complete():

@@ -1,7 +1,9 @@
 """Looks for restarts, busy loops and leftovers in the sandbox."""
+import collections
 import contextlib
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import threading
@@ -19,7 +21,6 @@ ON_NODES = {
     "log directories": "ls /var/log/pods",
     "mounts": "cat /proc/self/mounts",
     "links": "ip -o link",
-    "lines of nftables": "nft list ruleset",
 }
 
 
@@ -45,11 +46,28 @@ def processor_seconds():
     return found
 
 
+def on_node(node, script):
+    command = ["deploy/host", node, "bash", "-eo", "pipefail", "-c", script]
+    return subprocess.run(command, capture_output=True, check=True, text=True).stdout
+
+
+def nftables_lines(node):
+    """Counts each chain, set and map by itself, so that chains which kube-proxy removes later cannot offset a leak elsewhere."""
+    found = {}
+    for table, content in re.findall(r"^(table .*?) {\n(.*?)^}", on_node(node, "nft list ruleset"), re.M | re.S):
+        found[table] = 1
+        for name, lines in re.findall(r"^\t(\S.*?) {\n(.*?)^\t}", content, re.M | re.S):
+            # Rejected connections, also the bystander's, are remembered for six minutes in a set of a fixed size.
+            if name != "set rejected":
+                found[f"lines in {name} of {table}"] = 1 + lines.count("\n")
+    return found
+
+
 class Observer:
     def __init__(self, api):
         self.api = api
         self.servers = {key: process for key, process in processes().items() if key[0] not in SHORT_LIVED}
-        self.at_first, self.too_large = self.holdings(), []
+        self.at_first, self.too_large = collections.Counter(self.holdings()), []
         threading.Thread(target=self.guard_memory, daemon=True).start()
 
     def guard_memory(self):
@@ -90,8 +108,8 @@ class Observer:
                 found[f"{name}[{pid}]", unit] = len(os.listdir(process / directory)) if process.exists() else 0
         for node in ("worker-1", "worker-2"):
             script = "".join(f"{command} | wc -l\n" for command in ON_NODES.values())
-            counts = subprocess.run(["deploy/host", node, "bash", "-eo", "pipefail", "-c", script], capture_output=True, check=True).stdout
-            found |= {(node, unit): int(count) for unit, count in zip(ON_NODES, counts.split())}
+            counts = dict(zip(ON_NODES, map(int, on_node(node, script).split()))) | nftables_lines(node)
+            found |= {(node, unit): count for unit, count in counts.items()}
         for path in ("/apis/networking.k8s.io/v1/ipaddresses", "/api/v1/persistentvolumes", "/api/v1/pods"):
             found["the API", path.rpartition("/")[2]] = len(self.api.must("GET", path)["items"])
         found["the nodes", "shims"] = sum(name == "containerd-shim" for name, _ in processes())
