@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # How suites are declared and chosen (tests/tools/suites), and that the tiers and the GitHub workflows leave none out.
-# suite: tier=ci seconds=5 covers=tests/run,tests/tools/suites,.github,Makefile
+# suite: tier=quick seconds=5 covers=tests/run,tests/tools/suites,.github,Makefile
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 work=$(mktemp -d)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A member whose name the DNS server does not answer for must not keep the others from connecting.
-# suite: tier=ci seconds=7 covers=etcd-lite
+# suite: tier=full seconds=7 covers=etcd-lite
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
