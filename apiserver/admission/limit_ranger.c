@@ -1,10 +1,12 @@
 /* LimitRanger: gives containers the default requests and limits of their namespace's LimitRanges,
  * then checks containers, pods and PersistentVolumeClaims against minimum, maximum and ratio. A
- * refusal reports all violations of the first range that has any.
+ * refusal reports the violations of the first range that has any.
  * https://kubernetes.io/docs/concepts/policy/limit-range/ */
 #include <string.h>
 #include "apiserver/admission/builtin.h"
 #include "common/json/json.h"
+#include "common/json/json_index.h"
+#include "common/json/json_limits.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
 #include "common/base/strmap.h"
@@ -13,6 +15,7 @@
 #include "common/base/text.h"
 
 #define ANNOTATION "kubernetes.io/limit-ranger"
+enum { VIOLATIONS_MAX = 1000 }; /* checking stops there, since the object is refused anyway */
 
 struct ranger {
     cJSON *pod;          /* to fill in, or */
@@ -20,9 +23,20 @@ struct ranger {
     bool claim;          /* a PersistentVolumeClaim */
     struct buf set, wrong;
     struct strmap violations; /* the texts in `wrong` */
+    size_t violations_found;  /* including repeated ones */
+    struct json_size size;    /* of the pod, once it has got a default */
 };
 
 /* --- defaults --- */
+
+/* Every container gets every default, so a small pod can grow past the limits on an object. */
+static bool has_room_for(struct ranger *r, const cJSON *amount)
+{
+    if (!r->size.values)
+        json_size_add(&r->size, r->pod, 0);
+    json_size_add(&r->size, amount, 0);
+    return json_size_check(&r->size, NULL);
+}
 
 /* Fills in the members that are missing from list; notes their names. */
 static void apply_default_resources(struct ranger *r, cJSON *container, const char *list,
@@ -31,13 +45,18 @@ static void apply_default_resources(struct ranger *r, cJSON *container, const ch
     const char *names[64];
     size_t n = 0;
     const cJSON *d;
+    cleanup_json_index struct json_index index = {0};
     cJSON_ArrayForEach(d, defaults)
     {
         cleanup_free char *path = mem_printf("resources.%s", list);
         cJSON *have = json_ensure_object(container, path);
-        if (json_get(have, d->string))
+        if (json_index_get(&index, have, d->string))
             continue;
-        json_map_set(have, d->string, json_dup(d));
+        if (!has_room_for(r, d))
+            return;
+        cJSON *copy = json_dup(d);
+        cJSON_AddItemToObject(have, d->string, copy);
+        json_index_update(&index, have, d->string, copy);
         if (n < ARRAY_LEN(names))
             names[n++] = d->string;
     }
@@ -80,7 +99,7 @@ static bool apply_range_defaults(void *ctx, const cJSON *range)
         json_map_set_str(json_ensure_object(r->pod, "metadata.annotations"), ANNOTATION, text);
     }
     buf_free(&r->set);
-    return true;
+    return json_size_check(&r->size, NULL);
 }
 
 /* Its finalizers must be removable whatever the ranges say. */
@@ -91,18 +110,34 @@ static bool is_terminating(const struct admission_request *a)
 
 bool limit_ranger_mutate(struct admission_request *a, struct error **err)
 {
-    (void)err;
     struct ranger r = {.pod = a->object};
     if (!is_terminating(a))
         admission_each(a->storage, "", "limitranges", a->ns, apply_range_defaults, &r);
-    return true;
+    return json_size_check(&r.size, err);
 }
 
 /* --- judging --- */
 
+/* What a container, a pod or a claim asks for. */
+struct amounts {
+    const cJSON *requests, *limits;
+    struct json_index index;
+};
+
+static bool find_request(struct amounts *have, const char *name, struct quantity *q)
+{
+    return quota_parse_amount(json_index_get(&have->index, have->requests, name), q);
+}
+
+static bool find_limit(struct amounts *have, const char *name, struct quantity *q)
+{
+    return quota_parse_amount(json_index_get(&have->index, have->limits, name), q);
+}
+
 static void add_violation(struct ranger *r, char *text_taken)
 {
     cleanup_free char *text = text_taken;
+    r->violations_found++;
     if (strmap_add(&r->violations, text))
         buf_printf(&r->wrong, "%s%s", r->wrong.len ? ", " : "", text);
 }
@@ -113,30 +148,30 @@ static const char *format_amount(struct quantity q, char buffer[QUANTITY_TEXT_MA
 }
 
 static void check_min(struct ranger *r, const char *type, const char *name, struct quantity min,
-                      const cJSON *requests, const cJSON *limits)
+                      struct amounts *have)
 {
     struct quantity q;
     char a[QUANTITY_TEXT_MAX], b[QUANTITY_TEXT_MAX];
     format_amount(min, a);
-    if (!quota_amount(requests, name, &q))
+    if (!find_request(have, name, &q))
         add_violation(r, mem_printf("minimum %s usage per %s is %s.  No request is specified", name,
                                     type, a));
     else if (q.nano < min.nano)
         add_violation(r, mem_printf("minimum %s usage per %s is %s, but request is %s", name, type,
                                     a, format_amount(q, b)));
-    else if (quota_amount(limits, name, &q) && q.nano < min.nano)
+    else if (find_limit(have, name, &q) && q.nano < min.nano)
         add_violation(r, mem_printf("minimum %s usage per %s is %s, but limit is %s", name, type, a,
                                     format_amount(q, b)));
 }
 
 static void check_max(struct ranger *r, const char *type, const char *name, struct quantity max,
-                      const cJSON *requests, const cJSON *limits)
+                      struct amounts *have)
 {
     struct quantity q;
     char a[QUANTITY_TEXT_MAX], b[QUANTITY_TEXT_MAX];
     format_amount(max, a);
     if (!r->claim) {
-        if (!quota_amount(limits, name, &q)) {
+        if (!find_limit(have, name, &q)) {
             add_violation(r, mem_printf("maximum %s usage per %s is %s.  No limit is specified",
                                         name, type, a));
             return;
@@ -147,7 +182,7 @@ static void check_max(struct ranger *r, const char *type, const char *name, stru
             return;
         }
     }
-    bool has_request = quota_amount(requests, name, &q);
+    bool has_request = find_request(have, name, &q);
     if (r->claim && !has_request)
         add_violation(r, mem_printf("maximum %s usage per %s is %s.  No request is specified", name,
                                     type, a));
@@ -157,16 +192,16 @@ static void check_max(struct ranger *r, const char *type, const char *name, stru
 }
 
 static void check_ratio(struct ranger *r, const char *type, const char *name, struct quantity max,
-                        const cJSON *requests, const cJSON *limits)
+                        struct amounts *have)
 {
     struct quantity request, limit;
     char a[QUANTITY_TEXT_MAX];
     format_amount(max, a);
     const char *start = "max limit to request ratio per";
-    if (!quota_amount(requests, name, &request) || request.nano == 0) {
+    if (!find_request(have, name, &request) || request.nano == 0) {
         add_violation(r, mem_printf("%s %s %s is %s, but no request is specified or request is 0",
                                     name, start, type, a));
-    } else if (!quota_amount(limits, name, &limit) || limit.nano == 0) {
+    } else if (!find_limit(have, name, &limit) || limit.nano == 0) {
         add_violation(r, mem_printf("%s %s %s is %s, but no limit is specified or limit is 0", name,
                                     start, type, a));
     } else {
@@ -177,22 +212,32 @@ static void check_ratio(struct ranger *r, const char *type, const char *name, st
     }
 }
 
+typedef void bound_check(struct ranger *r, const char *type, const char *name,
+                         struct quantity bound, struct amounts *have);
+
+static void check_bounds(struct ranger *r, const char *type, const cJSON *bounds,
+                         bound_check *check, struct amounts *have)
+{
+    const cJSON *m;
+    cJSON_ArrayForEach(m, bounds)
+    {
+        struct quantity bound;
+        if (r->violations_found >= VIOLATIONS_MAX)
+            return;
+        if (quota_parse_amount(m, &bound))
+            check(r, type, m->string, bound, have);
+    }
+}
+
 static void check_limit(struct ranger *r, const char *type, const cJSON *limit,
                         const cJSON *requests, const cJSON *limits)
 {
-    const cJSON *m;
-    struct quantity q;
-    cJSON_ArrayForEach(m, json_get(limit, "min")) if (quota_amount(json_get(limit, "min"), m->string, &q))
-        check_min(r, type, m->string, q, requests, limits);
-    cJSON_ArrayForEach(m, json_get(limit, "max")) if (quota_amount(json_get(limit, "max"), m->string, &q))
-        check_max(r, type, m->string, q, requests, limits);
-    if (r->claim)
-        return;
-    cJSON_ArrayForEach(
-        m,
-        json_get(limit, "maxLimitRequestRatio")) if (quota_amount(json_get(limit, "maxLimitRequestRatio"),
-                                                                  m->string, &q))
-        check_ratio(r, type, m->string, q, requests, limits);
+    struct amounts have = {.requests = requests, .limits = limits};
+    check_bounds(r, type, json_get(limit, "min"), check_min, &have);
+    check_bounds(r, type, json_get(limit, "max"), check_max, &have);
+    if (!r->claim)
+        check_bounds(r, type, json_get(limit, "maxLimitRequestRatio"), check_ratio, &have);
+    json_index_clear(&have.index);
 }
 
 static void check_containers(struct ranger *r, const char *list, const cJSON *limit)

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/admission/builtin.h"
 #include "common/json/json.h"
+#include "common/json/json_index.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
 #include "common/api/quantity.h"
@@ -21,17 +22,17 @@ struct asked {
     bool back; /* give back rather than take */
 };
 
-static __int128 nano_of(const cJSON *map, const char *name)
+static __int128 nano_of(const cJSON *amount)
 {
-    const char *text = json_map_str(map, name);
     struct quantity q;
-    return text && quantity_parse(text, &q) ? q.nano : 0;
+    return quota_parse_amount(amount, &q) ? q.nano : 0;
 }
 
 static void add_values(struct buf *b, const char **names, size_t n, const cJSON *values)
 {
+    cleanup_json_index struct json_index index = {0};
     for (size_t i = 0; i < n; i++) {
-        const char *text = json_map_str(values, names[i]);
+        const char *text = cJSON_GetStringValue(json_index_get(&index, values, names[i]));
         buf_printf(b, "%s%s=%s", i ? "," : "", names[i], text ? text : "0");
     }
 }
@@ -63,11 +64,13 @@ static bool has_room(struct asked *a, const cJSON *quota, struct error **err)
     cleanup_free const char **over =
         mem_alloc(sizeof *over * ((size_t)cJSON_GetArraySize(a->delta) + 1));
     size_t n = 0;
+    cleanup_json_index struct json_index index = {0};
     cJSON_ArrayForEach(d, a->delta)
     {
-        __int128 more = nano_of(a->delta, d->string);
-        if (more > 0 && json_get(hard, d->string) &&
-            nano_of(used, d->string) + more > nano_of(hard, d->string))
+        __int128 more = nano_of(d);
+        const cJSON *most = json_index_get(&index, hard, d->string);
+        if (more > 0 && most &&
+            nano_of(json_index_get(&index, used, d->string)) + more > nano_of(most))
             over[n++] = d->string;
     }
     if (!n || is_status(a))
@@ -134,14 +137,15 @@ static bool is_usage_known(struct asked *a, const cJSON *quota, struct error **e
     cleanup_free const char **names = NULL;
     size_t n = 0;
     bool is_known = true;
-    const cJSON *hard;
+    const cJSON *hard, *used = json_path(quota, "status.used");
+    cleanup_json_index struct json_index index = {0};
     cJSON_ArrayForEach(hard, json_path(quota, "status.hard"))
     {
         if (!quota_name_applies(hard->string, r->group, r->plural))
             continue;
         ARRAY_GROW(names, n);
         names[n++] = hard->string;
-        is_known = is_known && json_get(json_path(quota, "status.used"), hard->string);
+        is_known = is_known && json_index_get(&index, used, hard->string);
     }
     if (is_known || is_status(a))
         return true;

@@ -4,14 +4,14 @@
 #include "common/json/json_index.h"
 #include "common/api/quantity.h"
 
-static bool read_amount(const cJSON *v, struct quantity *q)
+bool quota_parse_amount(const cJSON *v, struct quantity *q)
 {
     return cJSON_IsString(v) && quantity_parse(v->valuestring, q);
 }
 
 bool quota_amount(const cJSON *list, const char *name, struct quantity *q)
 {
-    return read_amount(json_get(list, name), q);
+    return quota_parse_amount(json_get(list, name), q);
 }
 
 /* A pod may name very many resources, so the sums are searched through an index. */
@@ -34,13 +34,13 @@ static void add_amounts(struct json_index *index, cJSON *into, const cJSON *from
     cJSON_ArrayForEach(m, from)
     {
         struct quantity a, b;
-        if (!m->string || !read_amount(m, &a))
+        if (!m->string || !quota_parse_amount(m, &a))
             continue;
-        if (read_amount(json_index_get(index, plus, m->string), &b)) {
+        if (quota_parse_amount(json_index_get(index, plus, m->string), &b)) {
             a.nano += b.nano;
             a.format = b.format;
         }
-        if (read_amount(json_index_get(index, into, m->string), &b)) {
+        if (quota_parse_amount(json_index_get(index, into, m->string), &b)) {
             if (sum)
                 a.nano += b.nano;
             else if (b.nano > a.nano)
@@ -81,7 +81,7 @@ cJSON *quota_pod_amounts_without_overhead(const cJSON *pod, const char *list)
     cJSON_ArrayForEach(c, json_get(json_path(pod, "spec.resources"), list))
     {
         struct quantity q;
-        if (c->string && read_amount(c, &q))
+        if (c->string && quota_parse_amount(c, &q))
             set_amount(&index, all, c->string, q);
     }
     return all;
@@ -95,9 +95,9 @@ cJSON *quota_pod_amounts(const cJSON *pod, const char *list)
     cJSON_ArrayForEach(m, json_path(pod, "spec.overhead"))
     {
         struct quantity overhead, own;
-        if (!read_amount(m, &overhead))
+        if (!quota_parse_amount(m, &overhead))
             continue;
-        if (read_amount(json_index_get(&index, all, m->string), &own) && own.nano != 0)
+        if (quota_parse_amount(json_index_get(&index, all, m->string), &own) && own.nano != 0)
             set_amount(&index, all, m->string, (struct quantity){own.nano + overhead.nano, own.format});
         else if (!strcmp(list, "requests"))
             set_amount(&index, all, m->string, overhead);
@@ -118,12 +118,13 @@ void quota_sum(cJSON *into, const cJSON *from, const cJSON *only, bool subtract)
     cJSON_ArrayForEach(m, from)
     {
         struct quantity a, b;
-        if (!m->string || !read_amount(m, &a) || (only && !json_index_get(&index, only, m->string)))
+        if (!m->string || !quota_parse_amount(m, &a) ||
+            (only && !json_index_get(&index, only, m->string)))
             continue;
         if (subtract)
             a.nano = -a.nano;
         /* The sum is written in the units of what it is for: 100Mi, not 104857600. */
-        if (read_amount(json_index_get(&index, into, m->string), &b)) {
+        if (quota_parse_amount(json_index_get(&index, into, m->string), &b)) {
             a.nano += b.nano;
             if (b.nano != 0)
                 a.format = b.format;

@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include "common/api/quantity.h"
 
+/* False if the value is NULL or no quantity. */
+bool quota_parse_amount(const cJSON *v, struct quantity *q);
 /* The amount of one resource in a list of them; false if it has none, or a malformed one. */
 bool quota_amount(const cJSON *list, const char *name, struct quantity *q);
 /* Sums of "requests" or "limits" of a pod's containers: all together, or its largest init

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
+#include "common/json/json_index.h"
 #include "common/base/mem.h"
 #include "common/api/quota.h"
 #include "common/api/quota_usage.h"
@@ -179,10 +180,11 @@ static cJSON *count(struct controller *c, const cJSON *quota, bool *asked)
         add_objects(c->state, i, &(struct tally){group, resource, quota, all});
     }
     cJSON *used = cJSON_CreateObject();
-    const cJSON *hard;
+    const cJSON *hard, *stored = json_path(quota, "status.used");
+    cleanup_json_index struct json_index index = {0};
     cJSON_ArrayForEach(hard, json_path(quota, "spec.hard"))
     {
-        const char *n = json_map_str(all, hard->string);
+        const char *n = cJSON_GetStringValue(json_index_get(&index, all, hard->string));
         cleanup_free char *number = NULL;
         if (!n && quota_name_is_built_in(hard->string))
             n = "0";
@@ -196,8 +198,10 @@ static cJSON *count(struct controller *c, const cJSON *quota, bool *asked)
             *asked = *asked || !is_followed;
         }
         /* What cannot be counted keeps its usage, or has none. */
-        json_map_set_str(used, hard->string,
-                         n ? n : json_map_str(json_path(quota, "status.used"), hard->string));
+        if (!n)
+            n = cJSON_GetStringValue(json_index_get(&index, stored, hard->string));
+        if (n)
+            cJSON_AddStringToObject(used, hard->string, n);
     }
     return used;
 }
@@ -206,10 +210,12 @@ static cJSON *count(struct controller *c, const cJSON *quota, bool *asked)
 static bool have_same_amounts(const cJSON *a, const cJSON *b)
 {
     const cJSON *amount;
+    cleanup_json_index struct json_index index = {0};
     cJSON_ArrayForEach(amount, a)
     {
         struct quantity x, y;
-        if (!quota_amount(a, amount->string, &x) || !quota_amount(b, amount->string, &y) || x.nano != y.nano)
+        if (!quota_parse_amount(amount, &x) ||
+            !quota_parse_amount(json_index_get(&index, b, amount->string), &y) || x.nano != y.nano)
             return false;
     }
     return cJSON_GetArraySize(a) == cJSON_GetArraySize(b);

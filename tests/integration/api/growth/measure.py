@@ -67,7 +67,7 @@ def instructions(request):
     return status, status != 404 and wait_for("callgrind's file", read_profiles, pause=0.01)
 
 
-def prepare(request):
+def prepare(request, servers):
     """Returns False if the object that the request changes is not valid."""
     for earlier in request.needs:
         status, text = when_served(native.send, earlier)
@@ -75,7 +75,10 @@ def prepare(request):
             assert request.status is None, text[:500]
             return False
         if earlier.path != shapes.CRDS:  # a 404 must mean that the resource is not served yet, for which callgrind writes no file
-            when_served(counted.send, shapes.Request("GET", f"{earlier.path}/{earlier.body['metadata']['name']}?resourceVersion=0"))
+            path = f"{earlier.path}/{earlier.body['metadata']['name']}" if earlier.method == "POST" else earlier.path
+            version = json.loads(text)["metadata"].get("resourceVersion", 0)
+            for server in servers:
+                when_served(server.send, shapes.Request("GET", f"{path}?resourceVersion={version}"))
     return True
 
 
@@ -92,7 +95,7 @@ def check_growth(name, make):
     results = []
     for size in (SMALL, LARGE):
         request = make(size)
-        if not prepare(request):
+        if not prepare(request, (native, counted)):
             return
         status, text, peak = when_served(heap_peak, request)
         if status >= 500 or request.status not in (None, status):
@@ -113,9 +116,7 @@ def check_growth(name, make):
 
 def check_oversized(name, make, message):
     request = make()
-    for earlier in request.needs:
-        status, text = when_served(native.send, earlier)
-        assert status in (201, 409), text[:500]
+    assert prepare(request, (native,)), name
     began = time.monotonic()
     status, text, peak = when_served(heap_peak, request)
     check(f"{status} in {time.monotonic() - began:.2f} s and {peak / 1e6:.0f} MB: {name}",

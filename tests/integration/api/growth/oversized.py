@@ -2,8 +2,8 @@
 import dataclasses
 import json
 
-from shapes import (APPLY, CORE, INTEGER, JSON_PATCH, OPEN, STRATEGIC, STRING, array, change, create, create_pod, custom, define, field, mapping, names, policy,
-                    protobuf, review_yaml, ruled, struct, template)
+from shapes import (APPLY, CORE, INTEGER, JSON_PATCH, OPEN, STRATEGIC, STRING, array, change, create, create_pod, custom, define, field, limited_pod,
+                    mapping, names, policy, protobuf, review_yaml, ruled, struct, template)
 
 DEPTH, VALUES, BYTES, STEPS = "more than 990 levels of nesting", "more than 500000 values", "more than 3145728 bytes", "too expensive to validate"
 MAPS = CORE + "/configmaps"
@@ -78,6 +78,7 @@ CASES = [
                                                                                           for i in range(10000)], JSON_PATCH), "array elements"),
     ("a strategic patch that repeats a merge key", repeated_merge_keys, "repeats the merge keys"),
     ("a long default in many items", lambda: custom(array(struct({"a": {**STRING, "default": "x" * 100000}})), [{}] * 100000, 413), BYTES),
+    ("a LimitRange's defaults in many containers", lambda: limited_pod(413, 2000, 500, "max"), BYTES),
     ("defaults that double", doubling_defaults, VALUES),
     ("many alternatives for many items", lambda: custom(array({**STRING, "allOf": [{"maxLength": 5}] * 5000}), ["a"] * 50000, 422), STEPS),
     ("a slow pattern", lambda: custom({**STRING, "pattern": "(a?){1000}b"}, "a" * 1000000, 422), STEPS),

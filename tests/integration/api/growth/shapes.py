@@ -70,6 +70,31 @@ def create_pod(status, *args, **spec):
     return create(CORE + "/pods", pod(*args, **spec), status, [account])
 
 
+def own_namespace():
+    """Returns its path, and the requests that make it ready for pods."""
+    namespace = named({})
+    home = f"/api/v1/namespaces/{namespace['metadata']['name']}"
+    account = Request("POST", home + "/serviceaccounts", {"metadata": {"name": "default"}})
+    return home, [Request("POST", "/api/v1/namespaces", namespace), account]
+
+
+def pod_over_quota(resources):
+    home, needs = own_namespace()
+    amounts = dict.fromkeys(names(resources, "requests.a.io/"), "1")
+    quota = named({"spec": {"hard": amounts}, "status": {"hard": amounts, "used": amounts}})
+    quotas = home + "/resourcequotas"
+    needs += [Request("POST", quotas, quota), Request("PUT", f"{quotas}/{quota['metadata']['name']}/status", quota)]
+    return create(home + "/pods", pod({"resources": {"limits": dict.fromkeys(names(resources, "a.io/"), "1")}}), 403, needs)
+
+
+def limited_pod(status, containers, resources, *bounds):
+    """A pod under a LimitRange that has these bounds for that many resources."""
+    home, needs = own_namespace()
+    limit = {"type": "Container", **dict.fromkeys(bounds, dict.fromkeys(names(resources, "a.io/"), "1"))}
+    needs.append(Request("POST", home + "/limitranges", named({"spec": {"limits": [limit]}})))
+    return create(home + "/pods", pod(containers=[{"name": k, "image": "a"} for k in names(containers)]), status, needs)
+
+
 def template(**container):
     return {"apiVersion": "v1", "kind": "PodTemplate", "template": {"spec": pod(container)["spec"]}}
 
@@ -197,6 +222,9 @@ def written():
         "Secret with stringData": lambda n: create(CORE + "/secrets", {"stringData": each(n, "v")}, 201),
         "LimitRange": lambda n: create(CORE + "/limitranges", {"spec": {"limits": [{"type": "Container", **dict.fromkeys(
             ("min", "max", "maxLimitRequestRatio"), {f"a.io/{k}": "1" for k in names(n)})}]}}, 201),
+        "pod with a LimitRange's defaults": lambda n: limited_pod(201, 1, n, "min", "max", "maxLimitRequestRatio"),
+        "pod that a LimitRange refuses": lambda n: limited_pod(403, n, n, "maxLimitRequestRatio"),
+        "pod that a ResourceQuota refuses": pod_over_quota,
         "ResourceQuota": lambda n: create(CORE + "/resourcequotas", {"spec": {"scopes": ["Terminating"] * n, "hard": {f"a.io/{k}": "1" for k in names(n)}}}, 201),
         "ResourceClaim": lambda n: create("/apis/resource.k8s.io/v1/namespaces/default/resourceclaims", {"spec": {"devices": {
             "requests": [{"name": k} for k in names(n)], "constraints": [{"requests": names(n)}]}}}, 422),
