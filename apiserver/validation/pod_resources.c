@@ -15,11 +15,6 @@ static void check_names(const cJSON *list, const struct field_path *p, struct fi
     }
 }
 
-static bool read_amount(const cJSON *amount, struct quantity *q)
-{
-    return cJSON_IsString(amount) && quantity_parse(amount->valuestring, q);
-}
-
 /* The whole must have room for its containers' sums. */
 static void check_sums(const cJSON *whole, const cJSON *sums, const char *what,
                        bool hugepages_alone, const struct field_path *p, struct field_errors *e)
@@ -28,7 +23,8 @@ static void check_sums(const cJSON *whole, const cJSON *sums, const char *what,
     EACH (sum, sums) {
         const cJSON *given = json_index_get(&index, whole, sum->string);
         struct quantity all, parts;
-        if (read_amount(given, &all) && read_amount(sum, &parts) && parts.nano > all.nano &&
+        if (quota_parse_amount(given, &all) && quota_parse_amount(sum, &parts) &&
+            parts.nano > all.nano &&
             (!hugepages_alone || strncmp(sum->string, "hugepages-", 10) == 0))
             field_invalid_str(e, PATH_KEY(p, sum->string), given->valuestring,
                               "must be greater than or equal to aggregate container %s of %s", what,
@@ -85,7 +81,8 @@ void check_pod_resources(const cJSON *spec, const struct field_path *p, struct f
             struct quantity own, whole;
             const struct field_path name = {&container, NULL, limit->string, 0};
             const cJSON *given = json_index_get(&index, limits, limit->string);
-            if (read_amount(given, &whole) && read_amount(limit, &own) && own.nano > whole.nano)
+            if (quota_parse_amount(given, &whole) && quota_parse_amount(limit, &own) &&
+                own.nano > whole.nano)
                 field_invalid_str(e, PATH_CHILD(&name, "limits"), limit->valuestring,
                                   "must be less than or equal to pod limits of %s",
                                   given->valuestring);

@@ -8,6 +8,7 @@
 #include "common/json/json_find.h"
 #include "common/json/json_index.h"
 #include "common/api/quantity.h"
+#include "common/api/quota.h"
 #include "common/base/text.h"
 #include "common/base/sort.h"
 
@@ -73,11 +74,6 @@ static void check_limited_names(const cJSON *item, const char *type, const struc
     }
 }
 
-static bool read_amount(const cJSON *amount, struct quantity *q)
-{
-    return cJSON_IsString(amount) && quantity_parse(amount->valuestring, q);
-}
-
 static void check_order(const cJSON *item, const char *low, const char *low_word, const char *high,
                         const char *high_word, const char *about, const struct field_path *p,
                         struct field_errors *e)
@@ -87,8 +83,8 @@ static void check_order(const cJSON *item, const char *low, const char *low_word
     EACH (m, lows) {
         struct quantity a, b;
         char x[QUANTITY_TEXT_MAX], y[QUANTITY_TEXT_MAX];
-        if (!read_amount(m, &a) || !read_amount(json_index_get(&index, highs, m->string), &b) ||
-            a.nano <= b.nano)
+        if (!quota_parse_amount(m, &a) ||
+            !quota_parse_amount(json_index_get(&index, highs, m->string), &b) || a.nano <= b.nano)
             continue;
         quantity_print(a, x);
         quantity_print(b, y);
@@ -132,12 +128,12 @@ void check_limits(const cJSON *item, const struct field_path *p, struct field_er
         struct quantity ratio, low, high;
         char x[QUANTITY_TEXT_MAX];
         const struct field_path *at = PATH_KEY(PATH_CHILD(p, "maxLimitRequestRatio"), m->string);
-        if (!read_amount(m, &ratio))
+        if (!quota_parse_amount(m, &ratio))
             continue;
         if (ratio.nano < 1000000000)
             field_invalid_str(e, at, quantity_print(ratio, x), "ratio %s is less than 1", x);
-        if (read_amount(json_index_get(&index, json_get(item, "min"), m->string), &low) &&
-            read_amount(json_index_get(&index, json_get(item, "max"), m->string), &high) &&
+        if (quota_parse_amount(json_index_get(&index, json_get(item, "min"), m->string), &low) &&
+            quota_parse_amount(json_index_get(&index, json_get(item, "max"), m->string), &high) &&
             low.nano != 0 && (double)ratio.nano / 1e9 > (double)high.nano / (double)low.nano)
             field_invalid_str(e, at, quantity_print(ratio, x),
                               "ratio %s is greater than max/min = %f", x,
