@@ -43,6 +43,7 @@ struct admission_request {
 
     char *object_name;   /* a new object's; name points to it */
     bool name_is_late;   /* the request had none: it was generated, or a mutating step chose it */
+    bool is_charged;     /* quotas have counted it, so a repeated validation does not */
     struct stored *home; /* the namespace, once somebody has looked at it; held */
     cJSON *options;      /* once somebody has asked for them */
     cJSON *(*make_options)(void *ctx, enum admission_operation operation);
@@ -59,6 +60,8 @@ void admission_clear(struct admission_request *a);
 bool admission_mutate(struct admission_request *a, struct error **err);
 /* When all else about the object is known to be good. */
 bool admission_validate(struct admission_request *a, struct error **err);
+/* Whether any mutating webhook or policy is configured. */
+bool admission_has_mutators(void);
 /* Both passes for a token or access review, which only webhooks see. */
 bool admission_call_webhooks(struct admission_request *a, struct error **err);
 

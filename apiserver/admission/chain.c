@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include "apiserver/admission/builtin.h"
 #include "apiserver/admission/plugins.h"
+#include "apiserver/admission/policy.h"
+#include "apiserver/admission/webhook.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
@@ -107,7 +109,7 @@ bool admission_mutate(struct admission_request *a, struct error **err)
 /* A name that the server has generated, or that a mutating step has chosen, is known by now. */
 static void adopt_object_name(struct admission_request *a)
 {
-    if (*a->name || a->operation != ADMISSION_CREATE)
+    if ((*a->name && !a->name_is_late) || a->operation != ADMISSION_CREATE)
         return;
     free(a->object_name);
     a->object_name = mem_strdup(json_str_or(a->object, "metadata.name", ""));
@@ -126,6 +128,19 @@ bool admission_validate(struct admission_request *a, struct error **err)
         if (chain[i].validate && plugin_applies(&chain[i], a) && !chain[i].validate(a, err))
             return false;
     return true;
+}
+
+bool admission_has_mutators(void)
+{
+    struct compiled *lists[] = {(struct compiled *)webhooks_hold(true),
+                                (struct compiled *)policy_bindings_hold(true),
+                                (struct compiled *)static_policies_hold(true)};
+    bool has_any = false;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        has_any |= lists[i] != NULL;
+        compiled_release(lists[i]);
+    }
+    return has_any;
 }
 
 bool admission_call_webhooks(struct admission_request *a, struct error **err)

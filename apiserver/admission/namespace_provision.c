@@ -1,6 +1,8 @@
 /* NamespaceAutoProvision: the first object in a namespace creates that namespace. */
 #include "apiserver/admission/builtin.h"
+#include "apiserver/kinds/strategy.h"
 #include "apiserver/object/validate.h"
+#include "common/base/mem.h"
 #include "common/json/json.h"
 
 cJSON *namespace_new(const char *name)
@@ -13,22 +15,19 @@ cJSON *namespace_new(const char *name)
     return ns;
 }
 
-/* A mutating step may change only labels and annotations. */
 static bool admit_namespace(struct admission_request *creation, struct error **err)
 {
     cJSON *ns = creation->object;
-    cleanup_json cJSON *mutated = json_dup(ns);
-    creation->object = mutated;
-    bool admitted = admission_mutate(creation, err);
-    creation->object = ns;
-    if (!admitted)
+    cleanup_json cJSON *original = json_dup(ns);
+    if (!admission_mutate(creation, err))
         return false;
-    cJSON *labels = json_ensure_object(mutated, "metadata.labels");
-    json_map_set_str(labels, "kubernetes.io/metadata.name", creation->name);
-    json_set(ns, "metadata.labels", json_dup(labels));
-    const cJSON *annotations = json_path(mutated, "metadata.annotations");
-    if (annotations)
-        json_set(ns, "metadata.annotations", json_dup(annotations));
+    static const char *const fixed[] = {"metadata.name", "metadata.uid",
+                                        "metadata.creationTimestamp", "metadata.deletionTimestamp",
+                                        "metadata.deletionGracePeriodSeconds"};
+    for (size_t i = 0; i < ARRAY_LEN(fixed); i++)
+        copy_field(ns, original, fixed[i]);
+    if (!creation->r->prepare(ns, NULL, NULL, err))
+        return false;
     cleanup_field_errors struct field_errors errors = {0};
     validate_object(creation->r, ns, NULL, "", &errors);
     return field_errors_check(&errors, "", "Namespace", creation->name, err) &&

@@ -250,6 +250,8 @@ bool resource_quota_validate(struct admission_request *request, struct error **e
     const struct resource *r = request->r;
     if (!r->namespaced || !resource_stored(r)->storage_prefix || resource_stored(r)->ttl_seconds)
         return true; /* events are not counted */
+    if (request->is_charged)
+        return true;
     const char *deadline = "spec.activeDeadlineSeconds";
     if (request->old && admission_concerns(request, "pods") &&
         !json_path(request->old, deadline) == !json_path(request->object, deadline))
@@ -260,6 +262,7 @@ bool resource_quota_validate(struct admission_request *request, struct error **e
     if (!ok)
         error_move(err, a.error);
     ok = ok && (request->dry_run || take_all(&a, err));
+    request->is_charged = ok;
     cJSON_Delete(a.usage);
     cJSON_Delete(a.charges);
     return ok;

@@ -116,7 +116,8 @@ void view_print_request(struct admission_request *a, const struct resource *show
     add_resource(b, "requestResource", a->r);
     if (*a->sub)
         add_text(b, ",\"requestSubResource\":", a->sub);
-    if (*a->name)
+    /* As in Kubernetes, the deletion of a collection has no name. Rules still match by it. */
+    if (*a->name && !(a->verb && same_text(a->verb, "deletecollection")))
         add_text(b, ",\"name\":", a->name);
     if (*ns)
         add_text(b, ",\"namespace\":", ns);

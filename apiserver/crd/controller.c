@@ -2,6 +2,7 @@
  * that have changed or are not settled, checks their names and publishes their resources; only then
  * does it write conditions and delete the objects of terminating ones. The first round runs before
  * the server takes requests, and writes nothing. */
+#include "apiserver/object/metadata.h"
 #include "apiserver/crd/controller.h"
 #include <pthread.h>
 #include <stdlib.h>
@@ -178,10 +179,7 @@ static cJSON *mark_deleted(void *userdata, cJSON *current, const struct stored *
     if (json_str(current, "metadata.deletionTimestamp"))
         return NULL;
     cJSON *o = json_dup(current);
-    char now[TIME_TEXT_MAX];
-    time_format(time_now_seconds(), now);
-    json_set_str(o, "metadata.deletionTimestamp", now);
-    json_set_int(o, "metadata.deletionGracePeriodSeconds", 0);
+    meta_mark_deleted(o, time_now_seconds(), 0);
     return o;
 }
 
@@ -203,7 +201,7 @@ static bool clear_instances(const struct served *s)
             struct storage_update u = {.change = mark_deleted};
             last = storage_update(self.storage, r, ns, name, &u, NULL);
         } else {
-            last = storage_delete(self.storage, r, ns, name, items[i]->uid, 0, NULL, 0, NULL);
+            last = storage_delete(self.storage, r, ns, name, items[i]->uid, items[i]->revision, NULL, 0, NULL);
         }
         stored_unref(last);
         stored_unref(items[i]);

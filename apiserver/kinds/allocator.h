@@ -8,6 +8,12 @@ struct claims {
 };
 void claims_clear(struct claims *c);
 
+/* Decides whether an object may be stored with the values that it was given. */
+struct allocation_check {
+    bool (*run)(void *context, cJSON *allocated, struct error **err);
+    void *context;
+};
+
 struct allocator {
     /* Chooses what is missing and collects what must be claimed and released in the same
      * transaction. attempt: 0, 1, ... after ClaimTaken; from the second on the choice is made among
@@ -18,8 +24,9 @@ struct allocator {
      * own choice that was taken (try again). asked: the object before allocate(). */
     bool (*explain_taken)(struct storage *storage, const cJSON *asked, const cJSON *old,
                           struct error **err);
-    /* Stores a new object together with what it takes. */
+    /* Stores a new object together with what it takes. The check, unless NULL, sees each choice. */
     struct stored *(*create)(struct storage *storage, const struct stored *witness,
-                             const cJSON *object, struct error **err);
+                             const cJSON *object, const struct allocation_check *check,
+                             struct error **err);
     void (*release)(const cJSON *object, struct claims *out);
 };

@@ -67,6 +67,16 @@ bool meta_deleting(const cJSON *object)
     return json_str(object, "metadata.deletionTimestamp") != NULL;
 }
 
+void meta_mark_deleted(cJSON *object, int64_t at, int64_t grace)
+{
+    int64_t generation = json_int(object, "metadata.generation", 0);
+    if (generation > 0 && !meta_deleting(object))
+        json_set_int(object, "metadata.generation", generation + 1);
+    char text[TIME_TEXT_MAX];
+    json_set_str(object, "metadata.deletionTimestamp", time_format(at, text));
+    json_set_int(object, "metadata.deletionGracePeriodSeconds", grace);
+}
+
 bool meta_should_delete(const cJSON *object)
 {
     return meta_deleting(object) && !meta_has_finalizers(object) &&

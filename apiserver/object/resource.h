@@ -147,7 +147,9 @@ struct resource {
         *status_keeps; /* a path that /status may not change ("metadata": any of it), or NULL */
     const char *pod_template;          /* its path; "": the object is a pod; NULL: it has none */
     const struct allocator *allocator; /* of what is taken and given back with an object, or NULL */
-    int ttl_seconds;                   /* events */
+    const char
+        *companion;  /* the resource whose object of the same name is deleted with it, or NULL */
+    int ttl_seconds; /* events */
     bool create_on_update; /* PUT of a missing object makes it (leases, endpoints, events, ...) */
 
     /* Hooks; each may be NULL. `old` is NULL on create. sub is NULL for the object itself. */

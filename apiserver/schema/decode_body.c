@@ -115,7 +115,8 @@ static bool check_kind(const struct schema_type *t, cJSON *o, const char *body, 
         return false;
     }
     /* DeleteOptions and its like come under every group's version. */
-    if ((*version || custom) && strcmp(version, want) && !meta) {
+    bool is_other = (*version || custom) && strcmp(version, want) && !meta;
+    if (is_other && (custom || schema_find_for_request(version, t->name) != t)) {
         error_set(err, 400, "BadRequest",
                   "the API version in the data (%.200s) does not match the expected API version (%s)",
                   version, want);
@@ -123,7 +124,7 @@ static bool check_kind(const struct schema_type *t, cJSON *o, const char *body, 
     }
     if (!*kind)
         json_map_set_str(o, "kind", t->name);
-    if (!*version)
+    if (!*version || is_other)
         json_map_set_str(o, "apiVersion", meta ? "v1" : want);
     return true;
 }

@@ -413,7 +413,7 @@ static void bad_request(struct error **err, const char *what)
 
 cJSON *protobuf_decode(const void *body, size_t len, struct error **err)
 {
-    return protobuf_decode_with(body, len, schema_find_api_version, NULL, err);
+    return protobuf_decode_with(body, len, schema_find_for_request, NULL, err);
 }
 
 cJSON *protobuf_decode_with(const void *body, size_t len, protobuf_type_finder *find_type,

@@ -50,6 +50,13 @@ const struct schema_type *schema_find(const char *group, const char *version, co
     return t && (t->flags & SCHEMA_IS_KIND) ? t : NULL;
 }
 
+const struct schema_type *schema_find_for_request(const char *api_version, const char *kind)
+{
+    /* client-go's Evict() still sends it. */
+    bool is_old_eviction = !strcmp(kind, "Eviction") && !strcmp(api_version, "policy/v1beta1");
+    return schema_find_api_version(is_old_eviction ? "policy/v1" : api_version, kind);
+}
+
 const struct schema_type *schema_find_api_version(const char *api_version, const char *kind)
 {
     const char *slash = strchr(api_version, '/');

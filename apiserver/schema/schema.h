@@ -166,6 +166,8 @@ char *group_version_text(const char *group, const char *version);
 const struct schema_type *schema_find(const char *group, const char *version, const char *kind);
 /* The same by apiVersion: "v1", "apps/v1". */
 const struct schema_type *schema_find_api_version(const char *api_version, const char *kind);
+/* The same for the body of a request, which may have an older version with the same fields. */
+const struct schema_type *schema_find_for_request(const char *api_version, const char *kind);
 /* Any type, kind or not, in its own group. */
 const struct schema_type *schema_find_type(const char *group, const char *version,
                                            const char *name);

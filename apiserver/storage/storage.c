@@ -673,7 +673,8 @@ struct stored *storage_update(struct storage *s, const struct resource *r, const
         return NULL;
     cleanup_free char *key = object_key(c, ns, name);
     bool fresh = false;
-    cleanup_stored struct stored *old = newest(s, c, r, key, ns, name, &fresh, err);
+    cleanup_stored struct stored *old =
+        u->known ? stored_ref(u->known) : newest(s, c, r, key, ns, name, &fresh, err);
     while (old) {
         cleanup_json cJSON *current = json_parse_fields(old->json, old->len, u->fields, err);
         if (!current)

@@ -53,7 +53,8 @@ struct storage_update {
     void *userdata;
     /* NULL, or which parts of `current` stay text (json_fields.h). It must leave out nothing. */
     const struct json_fields *fields;
-    bool is_side_effect; /* of a request for another object, as a quota's usage is (scope.h) */
+    struct stored *known; /* NULL, or a state to start from, which the cache may not have yet */
+    bool is_side_effect;  /* of a request for another object, as a quota's usage is (scope.h) */
     /* Set by change() in each call if needed; owned by the caller. */
     struct storage_claim *claims;
     int claim_count;

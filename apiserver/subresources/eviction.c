@@ -159,38 +159,13 @@ struct disruption {
     const struct delete_options *options;
 };
 
-static bool unmet(struct disruption *d, struct error **err, const char *what, const char *wanted,
-                  const char *is, const char *hint)
-{
-    cleanup_free char *why =
-        mem_printf("the %s in the precondition (%s) does not match the %s in record (%s). The "
-                   "object might have been %s",
-                   what, wanted, what, is, hint);
-    struct resource by_kind = *d->w->r; /* Kubernetes names the kind here, not the resource */
-    by_kind.plural = by_kind.kind;
-    api_error_conflict(err, &by_kind, d->w->name, why);
-    return false;
-}
-
-static bool preconditions_met(struct disruption *d, const cJSON *pod, struct error **err)
-{
-    const struct delete_options *o = d->options;
-    const char *uid = json_str_or(pod, "metadata.uid", ""),
-               *version = json_str_or(pod, "metadata.resourceVersion", "");
-    if (o->uid && *o->uid && strcmp(o->uid, uid) != 0)
-        return unmet(d, err, "UID", o->uid, uid, "deleted and then recreated");
-    if (o->resource_version && *o->resource_version && strcmp(o->resource_version, version) != 0)
-        return unmet(d, err, "ResourceVersion", o->resource_version, version, "modified");
-    return true;
-}
-
 /* Whoever looks at the dying pod sees why it dies. */
 static cJSON *disrupt(void *userdata, cJSON *current, const struct stored *stored,
                       struct error **err)
 {
     (void)stored;
     struct disruption *d = userdata;
-    if (!preconditions_met(d, current, err))
+    if (!delete_check_preconditions(d->w->r, current, d->options, err))
         return NULL;
     cJSON *pod = json_dup(current);
     condition_set(conditions_ensure(pod), "DisruptionTarget", "True", "EvictionByEvictionAPI",

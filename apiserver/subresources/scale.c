@@ -2,6 +2,7 @@
  * Scale is an update of the whole object that changes only its replicas. A custom resource's
  * definition says where those are, and they may be missing. */
 #include <string.h>
+#include "apiserver/kinds/strategy.h"
 #include "apiserver/patch/patch.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/storage/shown.h"
@@ -61,11 +62,13 @@ static bool lacks_replicas(const struct resource *r, const cJSON *object)
 static cJSON *make_scaled(struct update *u, const cJSON *current, struct error **err)
 {
     const cJSON *put = u->userdata; /* NULL for a PATCH */
+    if (!meta_check_uid(u->w, put, current, err))
+        return NULL;
     cleanup_json cJSON *view = scale_of(u->w->r, current);
     if (lacks_replicas(u->w->r, current)) /* to see whether a patch sets them */
         json_set_int(view, "spec.replicas", INT32_MIN);
     cleanup_json cJSON *scale =
-        put ? json_dup(put) : update_patched(u->w, write_body_type(u->w), view, err);
+        put ? json_dup(put) : update_patched(u, write_body_type(u->w), view, err);
     if (!scale)
         return NULL;
     const char *name = json_str_or(scale, "metadata.name", "");
@@ -108,6 +111,8 @@ static cJSON *scale_applied(const struct write *w, const cJSON *scale)
     json_set_str(object, "metadata.name", w->name);
     if (w->r->namespaced)
         json_set_str(object, "metadata.namespace", w->ns);
+    copy_field(object, scale, "metadata.uid");
+    copy_field(object, scale, "metadata.resourceVersion");
     const char *path = w->r->scale_spec;
     if (json_path(scale, "spec.replicas"))
         json_set_int(object, path ? path : "spec.replicas", json_int(scale, "spec.replicas", 0));

@@ -49,15 +49,13 @@ struct application {
 static cJSON *make_applied(struct update *u, const cJSON *current, struct error **err)
 {
     const struct application *a = u->userdata;
-    const char *uid = json_str_or(a->applied, "metadata.uid", "");
-    if (*uid && strcmp(uid, json_str_or(current, "metadata.uid", "")) != 0) {
-        cleanup_field_errors struct field_errors errors = {0};
-        field_invalid_str(&errors, PATH_CHILD(PATH_ROOT("metadata"), "uid"), uid,
-                          "field is immutable");
-        field_errors_check(&errors, u->w->r->group, u->w->r->kind, u->w->name, err);
-        return NULL;
+    cJSON *object = merge_applied(u->w, current, a->applied, a->who, a->force, err);
+    /* A field that the manager has given up gets the view's default, not the object's. */
+    if (object && u->view) {
+        cleanup_json cJSON *view = u->view->show(u->w->r, object);
+        u->view->take(u->w->r, object, view);
     }
-    return merge_applied(u->w, current, a->applied, a->who, a->force, err);
+    return object;
 }
 
 static bool check_version(const cJSON *applied, const struct schema_type *type, struct error **err)

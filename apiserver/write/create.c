@@ -1,7 +1,8 @@
 /* Creates an object, for POST and for a PUT or apply that finds none. The order is: defaults,
  * managedFields, mutating admission, generated name and the server's metadata, validation,
- * validating admission, storage. Only the last step is retried: when a generated name is taken, or
- * when the namespace has changed since admission saw it. */
+ * allocation, validating admission, storage. The last three are repeated when a generated name or
+ * an allocated value is taken, and the last when the namespace has changed since admission saw it.
+ */
 #include <string.h>
 #include "apiserver/admission/admission.h"
 #include "apiserver/apply/managed.h"
@@ -40,16 +41,29 @@ static struct stored *store_new_object(struct write *w, const cJSON *object,
                           err);
 }
 
+/* Validating admission of the object as it will be stored. */
+static bool admit_final(void *request, cJSON *final, struct error **err)
+{
+    struct admission_request *a = request;
+    cJSON *asked = a->object;
+    a->object = final;
+    bool is_admitted = admission_validate(a, err) && meta_check_no_version(a->ctx, final, err);
+    a->object = asked;
+    return is_admitted;
+}
+
 /* Judges the namespace again each time that it changed meanwhile. */
 static struct stored *store_in_namespace(struct write *w, struct admission_request *a,
                                          struct error **err)
 {
     const cJSON *object = a->object;
     const struct allocator *allocator = w->r->allocator;
+    const struct allocation_check check = {admit_final, a};
     for (int attempt = 1;; attempt++) {
         struct error *why = NULL;
-        struct stored *s = allocator ? allocator->create(w->req->storage, a->home, object, &why)
-                                     : store_new_object(w, object, a->home, &why);
+        struct stored *s = allocator
+                               ? allocator->create(w->req->storage, a->home, object, &check, &why)
+                               : store_new_object(w, object, a->home, &why);
         if (!error_is(why, "WitnessChanged")) {
             error_move(err, why);
             return s;
@@ -65,32 +79,32 @@ static struct stored *store_in_namespace(struct write *w, struct admission_reque
     }
 }
 
-/* As the answer to a dry run: everything but the store's own part. */
-static void reply_dry_run(struct write *w, cJSON *object)
+static bool check_name_is_free(const struct write *w, const cJSON *object, struct error **err)
 {
-    cleanup_error struct error *err = NULL;
     const char *name = json_str_or(object, "metadata.name", "");
-    cleanup_stored struct stored *existing =
-        storage_get(w->req->storage, w->stored, w->ns, name, NULL);
-    if (existing) {
-        api_error_already_exists(&err, w->r, name);
-        api_reply_error(w->req, err);
-        return;
-    }
-    if (w->r->allocator) {
-        struct claims claims = {0};
-        bool ok = w->r->allocator->allocate(w->req->storage, object, NULL, 1, &claims, &err);
-        claims_clear(&claims);
-        if (!ok) {
-            api_reply_error(w->req, err);
-            return;
-        }
-    }
-    cleanup_json cJSON *view = write_dry_run_view(w, object, NULL, &err);
+    cleanup_stored struct stored *s = storage_get(w->req->storage, w->stored, w->ns, name, NULL);
+    if (!s)
+        return true;
+    cleanup_json cJSON *existing = json_parse(s->json, s->len, NULL);
+    api_error_already_exists(err, w->r, name);
+    if (meta_deleting(existing))
+        error_wrap(err, "object is being deleted");
+    return false;
+}
+
+/* Does everything but the store's own part. Returns false if the caller must answer the error. */
+static bool reply_dry_run(struct write *w, struct admission_request *a, struct error **err)
+{
+    struct claims claims = {0};
+    bool is_allocated = !w->r->allocator || w->r->allocator->allocate(w->req->storage, a->object,
+                                                                      NULL, 1, &claims, err);
+    claims_clear(&claims);
+    if (!is_allocated || !admission_validate(a, err) || !check_name_is_free(w, a->object, err))
+        return false;
+    cleanup_json cJSON *view = write_dry_run_view(w, a->object, NULL, err);
     if (view)
         api_reply_json(w->req, 201, view);
-    else
-        api_reply_error(w->req, err);
+    return view != NULL;
 }
 
 /* The client owns what it said, not what admission and the server add to it. */
@@ -112,7 +126,7 @@ static bool add_server_fields(struct write *w, cJSON *object, struct error **err
            (!w->r->prepare || w->r->prepare(object, NULL, NULL, err));
 }
 
-/* All but the store. generate: the beginning of the name that is to be made up, or NULL. */
+/* All before the allocation. generate: the beginning of the name that is to be made up, or NULL. */
 static bool admit_and_validate(struct write *w, struct admission_request *a, const char *generate,
                                struct error **err)
 {
@@ -133,7 +147,8 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
         return false;
     if (generate && !*json_str_or(object, "metadata.name", ""))
         generate_name(w, object, generate, true);
-    if (!meta_before_create(w, object, err) || !add_server_fields(w, object, err))
+    meta_before_create(w, object);
+    if (!add_server_fields(w, object, err))
         return false;
     if (!schema_is_custom(w->r->type)) /* whose dropped status gets its default when it is read */
         default_whole_object(w->r, object);
@@ -142,7 +157,7 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
         !rbac_check_escalation(w->req, object, NULL, err))
         return false;
     write_warn(w, object, NULL);
-    return admission_validate(a, err);
+    return true;
 }
 
 enum create_result write_try_create(struct write *w, cJSON *object, struct error **err)
@@ -154,12 +169,12 @@ enum create_result write_try_create(struct write *w, cJSON *object, struct error
         *base && !*json_str_or(object, "metadata.name", "") ? mem_strdup(base) : NULL;
     if (!admit_and_validate(w, &a, generate, err))
         return CREATE_REFUSED;
-    if (w->dry_run) {
-        reply_dry_run(w, object);
-        return CREATE_ANSWERED;
-    }
+    if (w->dry_run)
+        return reply_dry_run(w, &a, err) ? CREATE_ANSWERED : CREATE_REFUSED;
     for (int attempt = 1;; attempt++) {
         error_cleanup(err);
+        if (!w->r->allocator && !admit_final(&a, object, err))
+            return CREATE_REFUSED;
         cleanup_stored struct stored *s = store_in_namespace(w, &a, err);
         if (s) {
             write_reply_stored(w, 201, s);
@@ -170,9 +185,10 @@ enum create_result write_try_create(struct write *w, cJSON *object, struct error
         generate_name(w, object, generate, false);
         default_whole_object(w->r, object); /* a label may carry the name */
     }
-    if (w->r != w->stored && error_is(*err, "AlreadyExists")) {
+    if (error_is(*err, "AlreadyExists")) {
         error_cleanup(err);
-        api_error_already_exists(err, w->r, json_str_or(object, "metadata.name", ""));
+        if (check_name_is_free(w, object, err)) /* it has gone since */
+            api_error_already_exists(err, w->r, json_str_or(object, "metadata.name", ""));
     }
     return (*err)->code >= 500 ? CREATE_FAILED : CREATE_REFUSED;
 }
@@ -189,8 +205,10 @@ void write_create(struct write *w)
 {
     cleanup_error struct error *err = NULL;
     cJSON *object = write_decode(w, w->r->type, &err);
-    if (!object)
+    if (!object) {
         api_reply_error(w->req, err);
-    else
-        write_create_object(w, object);
+        return;
+    }
+    meta_drop_server_fields(object);
+    write_create_object(w, object);
 }

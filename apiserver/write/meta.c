@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/kinds/strategy.h"
+#include "apiserver/storage/cacher.h"
 #include "apiserver/write/write.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -42,21 +43,30 @@ bool meta_check_name(const struct write *w, const cJSON *object, struct error **
     return false;
 }
 
-bool meta_before_create(const struct write *w, cJSON *object, struct error **err)
+void meta_drop_server_fields(cJSON *object)
 {
+    static const char *const fields[] = {"uid", "creationTimestamp", "deletionTimestamp",
+                                         "deletionGracePeriodSeconds", "selfLink"};
     cJSON *meta = json_ensure_object(object, "metadata");
-    /* Kubernetes' storage layer refuses a version that is a number other than 0. */
-    const char *version = json_str_or(meta, "resourceVersion", "");
-    if (!w->dry_run && version[strspn(version, "0")] && !version[strspn(version, "0123456789")]) {
-        error_set(err, 500, "", "resourceVersion should not be set on objects to be created");
-        return false;
-    }
-    static const char *const server_only[] = {"resourceVersion", "deletionTimestamp",
-                                              "deletionGracePeriodSeconds", "selfLink"};
-    for (size_t i = 0; i < ARRAY_LEN(server_only); i++)
-        json_remove(meta, server_only[i]);
-    if (json_int(meta, "generation", 0) >= 0) /* a negative one is refused */
-        json_remove(meta, "generation");
+    for (size_t i = 0; i < ARRAY_LEN(fields); i++)
+        json_remove(meta, fields[i]);
+}
+
+bool meta_check_no_version(const struct write *w, const cJSON *object, struct error **err)
+{
+    /* Kubernetes' storage layer refuses a number other than 0, but only in a POST. */
+    const char *version = json_str_or(object, "metadata.resourceVersion", "");
+    if (w->dry_run || *w->name || !version[strspn(version, "0")] ||
+        version[strspn(version, "0123456789")])
+        return true;
+    error_set(err, 500, "", "resourceVersion should not be set on objects to be created");
+    return false;
+}
+
+void meta_before_create(const struct write *w, cJSON *object)
+{
+    meta_drop_server_fields(object);
+    cJSON *meta = json_get(object, "metadata");
     char uid[37], now[TIME_TEXT_MAX];
     meta_uuid(uid);
     meta_now(now);
@@ -64,29 +74,40 @@ bool meta_before_create(const struct write *w, cJSON *object, struct error **err
     json_map_set_str(meta, "creationTimestamp", now);
     if (w->r->generation)
         json_set_int(meta, "generation", 1);
-    return true;
 }
 
-bool meta_before_update(const struct write *w, cJSON *object, const cJSON *old, struct error **err)
+bool meta_check_uid(const struct write *w, const cJSON *object, const cJSON *old,
+                    struct error **err)
+{
+    const char *uid = json_str_or(object, "metadata.uid", ""),
+               *old_uid = json_str_or(old, "metadata.uid", "");
+    if (!*uid || same_text(uid, old_uid))
+        return true;
+    /* Operators search for the beginning of this message. */
+    cleanup_buf struct buf prefix = {0};
+    cache_prefix(storage_cache(w->req->storage, w->stored), *w->ns ? w->ns : NULL, &prefix);
+    cleanup_free char *why = mem_printf(
+        "StorageError: invalid object, Code: 4, Key: %s%s, ResourceVersion: 0, AdditionalErrorMsg: "
+        "Precondition failed: UID in precondition: %s, UID in object meta: %s",
+        buf_str(&prefix), w->name, uid, old_uid);
+    api_error_conflict(err, w->r, w->name, why);
+    return false;
+}
+
+void meta_before_update(cJSON *object, const cJSON *old)
 {
     cJSON *meta = json_ensure_object(object, "metadata");
     const cJSON *old_meta = json_get(old, "metadata");
-    const char *uid = json_str_or(meta, "uid", ""), *old_uid = json_str_or(old_meta, "uid", "");
-    if (*uid && strcmp(uid, old_uid) != 0) {
-        cleanup_free char *why = mem_printf(
-            "Precondition failed: UID in precondition: %s, UID in object meta: %s", uid, old_uid);
-        api_error_conflict(err, w->r, w->name, why);
-        return false;
-    }
     copy_field(meta, old_meta, "creationTimestamp");
     json_remove(meta, "selfLink");
-    copy_field(meta, old_meta, "uid");
     copy_field(meta, old_meta, "generation");
-    if (meta_deleting(old)) { /* else validation refuses them: only DELETE begins a deletion */
-        copy_field(meta, old_meta, "deletionTimestamp");
+    if (!*json_str_or(meta, "uid", ""))
+        copy_field(meta, old_meta, "uid");
+    if (!meta_deleting(old)) /* validation refuses the rest: only DELETE begins a deletion */
+        return;
+    copy_field(meta, old_meta, "deletionTimestamp");
+    if (!json_get(meta, "deletionGracePeriodSeconds"))
         copy_field(meta, old_meta, "deletionGracePeriodSeconds");
-    }
-    return true;
 }
 
 bool meta_check_version(const struct write *w, cJSON *object, const cJSON *old, struct error **err)

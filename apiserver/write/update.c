@@ -61,53 +61,77 @@ static bool set_managers(struct update *u, cJSON *object, const cJSON *old, stru
     return true;
 }
 
-static bool check_meta(const struct write *w, cJSON *object, const cJSON *old, struct error **err)
+static bool check_identity(const struct write *w, cJSON *object, struct error **err)
 {
-    return meta_check_namespace(w, object, err) && meta_check_name(w, object, err) &&
-           meta_before_update(w, object, old, err);
+    return meta_check_namespace(w, object, err) && meta_check_name(w, object, err);
 }
 
-/* Admission sees what the client sees: for the scale subresource, the Scale. */
+/* In a view, another uid is a conflict even if a patch names it. */
+static bool check_view_uid(const struct update *u, const cJSON *object, const cJSON *old,
+                           struct error **err)
+{
+    const char *uid = json_str_or(object, "metadata.uid", ""),
+               *old_uid = json_str_or(old, "metadata.uid", "");
+    if (!u->view || same_text(uid, old_uid))
+        return true;
+    cleanup_free char *plural = mem_printf("%s/%s", u->w->r->plural, u->w->sub);
+    cleanup_free char *why = mem_printf(
+        "Precondition failed: UID in precondition: %s, UID in object meta: %s", uid, old_uid);
+    api_error_conflict(err, &(struct resource){.group = u->w->r->group, .plural = plural},
+                       u->w->name, why);
+    return false;
+}
+
+/* Takes back what the request may not change, and carries over what only the server sets. */
+static bool confine(const struct update *u, cJSON **object, const cJSON *old, struct error **err)
+{
+    const struct resource *r = u->w->r;
+    *object = confine_update(u, *object, old);
+    meta_before_update(*object, old);
+    if (!schema_is_custom(r->type))
+        default_whole_object(r, *object);
+    zeros_keep_stored(r->type, *object, old);
+    return check_identity(u->w, *object, err) && json_check_limits(*object, old, err);
+}
+
+/* Mutating webhooks and policies see the object as it was sent, with its new managedFields. Without
+ * any, the copy of that is saved. For the scale subresource they see the Scale. */
 static bool admit_mutating(struct update *u, struct admission_request *a, cJSON **object,
                            const cJSON *old, struct error **err)
 {
+    const struct resource *r = u->w->r;
+    cleanup_json cJSON *sent = u->is_shown_whole && !u->view ? json_dup(*object) : NULL;
+    if (!confine(u, object, old, err) || !set_managers(u, *object, old, err))
+        return false;
+    if (u->view) {
+        sent = u->view->show(r, *object);
+    } else if (sent) {
+        copy_field(sent, *object, "metadata.managedFields");
+        if (!schema_is_custom(r->type))
+            default_whole_object(r, sent);
+        zeros_keep_stored(r->type, sent, old);
+    }
+    a->object = sent ? sent : *object;
     if (!admission_mutate(a, err))
         return false;
-    if (!a->changed)
-        return true;
-    if (u->view)
-        u->view->take(u->w->r, *object, a->object);
-    /* Admission may not change more than the client could. */
-    *object = confine_update(u, *object, old);
-    zeros_keep_stored(u->w->r->type, *object, old);
-    if (!u->view)
-        a->object = *object;
-    return json_check_limits(*object, old, err) && check_meta(u->w, *object, old, err);
+    if (u->view) {
+        u->view->take(r, *object, sent);
+    } else if (sent) {
+        cJSON *unused = *object;
+        *object = sent;
+        sent = unused;
+        return confine(u, object, old, err);
+    }
+    return !a->changed || confine(u, object, old, err);
 }
 
-/* The client owns what it said, not what admission and the server add. */
-static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, struct error **err)
+static bool prepare_and_validate(struct update *u, cJSON *object, const cJSON *old,
+                                 struct error **err)
 {
     struct write *w = u->w;
     const struct resource *r = w->r;
-    cJSON *object = *at;
-    if (!check_meta(w, object, old, err))
-        return false;
-    if (!schema_is_custom(r->type))
-        default_whole_object(r, object);
-    zeros_keep_stored(r->type, object, old);
-    if (!json_check_limits(object, old, err) || !set_managers(u, object, old, err))
-        return false;
-    cleanup_json cJSON *view = u->view ? u->view->show(r, object) : NULL,
-                       *old_view = u->view ? u->view->show(r, old) : NULL;
-    cleanup_admission struct admission_request a;
-    write_admission(w, ADMISSION_UPDATE, write_body_type(w), view ? view : object,
-                    old_view ? old_view : old, &a);
-    if (!admit_mutating(u, &a, at, old, err) || !meta_check_version(w, *at, old, err))
-        return false;
-    object = *at;
     const struct subresource *sub = resource_subresource(r, u->sub);
-    if (!gated_fields_drop(w, object, old, err) ||
+    if (!meta_check_version(w, object, old, err) || !gated_fields_drop(w, object, old, err) ||
         (r->prepare && !r->prepare(object, old, sub, err)))
         return false;
     if (!subresource_is_status(sub))
@@ -116,10 +140,45 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, s
         !rbac_check_escalation(w->req, object, old, err))
         return false;
     write_warn(w, object, old);
+    return true;
+}
+
+static bool is_due_for_deletion(const struct resource *r, const cJSON *object)
+{
+    return meta_should_delete(object) && !(r->is_held && r->is_held(object));
+}
+
+static bool allocate(struct run *run, cJSON *object, const cJSON *old, struct error **err)
+{
+    const struct write *w = run->u->w;
+    if (!w->r->allocator || *run->u->sub || is_due_for_deletion(w->r, object))
+        return true;
+    json_cleanup(&run->asked);
+    json_cleanup(&run->old);
+    run->asked = json_dup(object);
+    run->old = json_dup(old);
+    return w->r->allocator->allocate(w->req->storage, object, old, run->attempt, &run->claims, err);
+}
+
+/* The client owns what it said, not what admission and the server add. */
+static bool admit_and_validate(struct run *run, cJSON **object, const cJSON *old,
+                               struct error **err)
+{
+    struct update *u = run->u;
+    struct write *w = u->w;
+    const struct resource *r = w->r;
+    cleanup_json cJSON *old_view = u->view ? u->view->show(r, old) : NULL;
+    cleanup_admission struct admission_request a;
+    write_admission(w, ADMISSION_UPDATE, write_body_type(w), NULL, old_view ? old_view : old, &a);
+    if (!admit_mutating(u, &a, object, old, err) || !check_view_uid(u, *object, old, err) ||
+        !prepare_and_validate(u, *object, old, err) || !allocate(run, *object, old, err))
+        return false;
+    cleanup_json cJSON *view = u->view ? u->view->show(r, *object) : NULL;
+    a.object = view ? view : *object;
     if (!admission_validate(&a, err))
         return false;
     if (a.changed && schema_is_custom(r->type)) /* or what is not stored would count as a change */
-        custom_prune(r->type, object);
+        custom_prune(r->type, *object);
     return true;
 }
 
@@ -158,26 +217,19 @@ static cJSON *attempt_update(void *userdata, cJSON *current, const struct stored
         return NULL;
     empty_fields_drop_nulls(r->type, made);
     cleanup_json cJSON *object = u->make(u, old, err);
-    if (!object || !gated_fields_check_version(w, object, old, err))
+    if (!object || !gated_fields_check_version(w, object, old, err) ||
+        !check_identity(w, object, err))
         return NULL;
     /* What a custom resource keeps of the old object gets no defaults of the requested version. */
     if (schema_is_custom(r->type) && !u->view)
         default_whole_object(r, object);
-    object = confine_update(u, object, old);
-    if (!admit_and_validate(u, &object, old, err))
+    if (!admit_and_validate(run, &object, old, err))
         return NULL;
 
-    if (meta_should_delete(object) && !(r->is_held && r->is_held(object))) {
+    if (is_due_for_deletion(r, object)) {
         u->u.delete_instead = true;
         if (r->allocator)
             r->allocator->release(old, &run->claims);
-    } else if (r->allocator && !*u->sub) {
-        json_cleanup(&run->asked);
-        json_cleanup(&run->old);
-        run->asked = json_dup(object);
-        run->old = json_dup(old);
-        if (!r->allocator->allocate(w->req->storage, object, old, run->attempt, &run->claims, err))
-            return NULL;
     }
     u->u.claims = run->claims.items;
     u->u.claim_count = run->claims.count;
@@ -241,6 +293,7 @@ struct stored *update_run(struct update *u, struct error **err)
 {
     struct write *w = u->w;
     struct run run = {.u = u};
+    u->is_shown_whole = admission_has_mutators();
     if (w->dry_run) {
         run.attempt = 1; /* choose among what is free: nothing will be claimed */
         run_dry(&run, err);
@@ -272,6 +325,8 @@ struct stored *update_run(struct update *u, struct error **err)
         break;
     }
     u->deleted = s && u->u.delete_instead;
+    if (u->deleted)
+        delete_companion(w);
     run_clear(&run);
     u->u.claims = NULL;
     u->u.claim_count = 0;
@@ -288,9 +343,7 @@ void update_clear(struct update *u)
 
 static cJSON *make_put(struct update *u, const cJSON *current, struct error **err)
 {
-    (void)current;
-    (void)err;
-    return json_dup(u->userdata);
+    return meta_check_uid(u->w, u->userdata, current, err) ? json_dup(u->userdata) : NULL;
 }
 
 static void reply_view(struct update *u, const struct stored *s)
@@ -339,12 +392,10 @@ void write_update(struct write *w)
     }
     struct update u = {.w = w, .make = make_put, .userdata = object, .sub = w->sub};
     cleanup_stored struct stored *s = update_run(&u, &err);
-    if (err && error_is(err, "NotFound") && w->r->create_on_update && !*w->sub &&
-        !*json_str_or(object, "metadata.resourceVersion", "")) {
+    if (error_is(err, "NotFound") && w->r->create_on_update && !*w->sub) {
         error_cleanup(&err);
         err = NULL;
-        if (write_may_create(w, &err)) {
-            json_remove(object, "metadata.uid");
+        if (meta_check_uid(w, object, NULL, &err) && write_may_create(w, &err)) {
             cJSON *create = object;
             object = NULL;
             write_create_object(w, create);
@@ -410,20 +461,21 @@ static cJSON *view_without(const cJSON *object, const char *name)
 /* A write to the status takes spec and managedFields, most of a pod, from the stored object. So
  * they need not be copied, patched and decoded, unless the patch may name the spec and be refused
  * for it. Returns a view of the rest, or NULL if the whole target is needed. */
-static cJSON *status_patch_target(const struct write *w, const cJSON *target, enum patch_kind kind,
+static cJSON *status_patch_target(const struct update *u, const cJSON *target, enum patch_kind kind,
                                   const char *patch)
 {
-    if (!writes_builtin_status(w) || kind == PATCH_JSON || strstr(patch, "spec\"") ||
-        strstr(patch, "\\u"))
+    if (!writes_builtin_status(u->w) || u->is_shown_whole || kind == PATCH_JSON ||
+        strstr(patch, "spec\"") || strstr(patch, "\\u"))
         return NULL;
     cJSON *view = view_without(target, "spec");
     json_map_set(view, "metadata", view_without(json_get(target, "metadata"), "managedFields"));
     return view;
 }
 
-cJSON *update_patched(struct write *w, const struct schema_type *type, const cJSON *target,
+cJSON *update_patched(const struct update *u, const struct schema_type *type, const cJSON *target,
                       struct error **err)
 {
+    struct write *w = u->w;
     const char *content_type = httpd_header(w->req->http, "Content-Type");
     enum patch_kind kind;
     if (!patch_kind_parse(content_type ? content_type : "", &kind, err))
@@ -444,7 +496,7 @@ cJSON *update_patched(struct write *w, const struct schema_type *type, const cJS
     size_t len = 0;
     const char *body = httpd_body(w->req->http, &len);
     cleanup_strict_errors struct strict_errors strict = {0};
-    cleanup_json cJSON *part = status_patch_target(w, target, kind, body);
+    cleanup_json cJSON *part = status_patch_target(u, target, kind, body);
     cJSON *patched = patch_apply_text(kind, type, part ? part : target, body, len, &strict, err);
     cleanup_free char *wrong = patched ? decode_patched(w, type, patched, kind, &strict) : NULL;
     if (!wrong)
@@ -459,7 +511,7 @@ cJSON *update_patched(struct write *w, const struct schema_type *type, const cJS
 
 static cJSON *make_patched(struct update *u, const cJSON *current, struct error **err)
 {
-    return update_patched(u->w, u->w->r->type, current, err);
+    return update_patched(u, u->w->r->type, current, err);
 }
 
 void write_patch(struct write *w)

@@ -60,10 +60,16 @@ void write_reply_created(struct write *w);
 bool meta_check_namespace(const struct write *w, cJSON *object, struct error **err);
 bool meta_check_name(const struct write *w, const cJSON *object, struct error **err);
 /* uid, creationTimestamp, generation; removes what the server alone sets. */
-bool meta_before_create(const struct write *w, cJSON *object, struct error **err);
-/* Checks resourceVersion and uid against the stored object and carries over what the server alone
- * sets. */
-bool meta_before_update(const struct write *w, cJSON *object, const cJSON *old, struct error **err);
+void meta_before_create(const struct write *w, cJSON *object);
+/* Refuses a new object that has a resourceVersion. As in Kubernetes, it follows admission. */
+bool meta_check_no_version(const struct write *w, const cJSON *object, struct error **err);
+/* Removes what only the server sets in a new object. */
+void meta_drop_server_fields(cJSON *object);
+/* 409 if the object names another uid than the stored one has. `old` may be NULL. */
+bool meta_check_uid(const struct write *w, const cJSON *object, const cJSON *old,
+                    struct error **err);
+/* Carries over what the server alone sets. Validation refuses another uid. */
+void meta_before_update(cJSON *object, const cJSON *old);
 /* Refuses a stale or missing resourceVersion. As in Kubernetes, it follows mutating admission. */
 bool meta_check_version(const struct write *w, cJSON *object, const cJSON *old, struct error **err);
 /* The generation after a change of what is wanted (all but metadata and status). */
@@ -104,6 +110,7 @@ struct update {
     cJSON *(*make)(struct update *u, const cJSON *current, struct error **err);
     void *userdata;
     bool applies;                   /* make() sees to managedFields itself */
+    bool is_shown_whole;            /* set for make(): a webhook or a policy may see its result */
     const char *sub;                /* how strategies and validation see it; "" for scale */
     const struct object_view *view; /* NULL: the object itself */
     struct storage_update u;        /* filled by update_run */
@@ -118,10 +125,10 @@ struct stored *update_run(struct update *u, struct error **err);
 void update_reply(struct update *u, struct stored *s, const struct error *err);
 void update_clear(struct update *u);
 /* The patch in the request's body applied to `target` (of `type`), decoded; NULL with an error. */
-cJSON *update_patched(struct write *w, const struct schema_type *type, const cJSON *target,
+cJSON *update_patched(const struct update *u, const struct schema_type *type, const cJSON *target,
                       struct error **err);
 
-/* --- delete.c --- */
+/* --- delete.c, delete_options.c, delete_decision.c --- */
 void write_delete(struct write *w);
 void write_delete_collection(struct write *w);
 
@@ -139,11 +146,20 @@ void delete_options_clear(struct delete_options *o);
 extern bool delete_uses_gc_finalizers;
 bool delete_options_from_query(const char *(*get)(void *ctx, const char *name), void *ctx,
                                struct delete_options *out, struct error **err);
+bool delete_options_of_request(struct write *w, struct delete_options *out, struct error **err);
 /* From a parsed DeleteOptions; NULL json: none. */
 bool delete_options_from_json(const cJSON *body, struct delete_options *out, struct error **err);
-enum delete_outcome { DELETE_NOW, DELETE_LATER, DELETE_PENDING, DELETE_FAILED };
-/* Decides what deleting does to the object, and marks it when it lingers (DELETE_LATER).
- * DELETE_PENDING: it is being deleted already and nothing changes. */
+enum delete_outcome {
+    DELETE_NOW,
+    DELETE_MARKED,  /* its grace period is 0: watches see it marked, and then it is deleted */
+    DELETE_LATER,   /* it is marked, and stays */
+    DELETE_PENDING, /* it is being deleted already and nothing changes */
+    DELETE_FAILED,
+};
+/* Returns false with 409 if the object is not the one that the options name. */
+bool delete_check_preconditions(const struct resource *r, const cJSON *object,
+                                const struct delete_options *o, struct error **err);
+/* Decides what deleting does to the object, and marks it. */
 enum delete_outcome delete_decide(const struct resource *r, cJSON *object,
                                   const struct delete_options *o, struct error **err);
 
@@ -151,6 +167,8 @@ enum delete_outcome delete_decide(const struct resource *r, cJSON *object,
  */
 bool delete_object(struct write *w, const struct delete_options *o, enum delete_outcome *outcome,
                    cJSON **last, struct error **err);
+/* Deletes resource.companion after the object has gone. A failure is only logged. */
+void delete_companion(const struct write *w);
 
 /* --- admission.c: a write as admission/ sees it --- */
 /* type: of object, where it is another than the resource's own; or NULL. Borrows all; *out is

@@ -172,6 +172,17 @@ static const char *intern_reason(const char *reason, long code)
     return "";
 }
 
+/* A patch that names a uid is refused as invalid if the object has been replaced. For callers that is
+ * a conflict, as it is in an update. */
+static bool names_other_uid(const cJSON *status)
+{
+    const cJSON *cause;
+    cJSON_ArrayForEach (cause, json_path(status, "details.causes"))
+        if (!strcmp(json_str_or(cause, "field", ""), "metadata.uid"))
+            return true;
+    return false;
+}
+
 void kube_client_status_error(long http_status, const char *body, size_t len, struct error **err)
 {
     if (!err)
@@ -180,6 +191,10 @@ void kube_client_status_error(long http_status, const char *body, size_t len, st
     if (status && !strcmp(json_str_or(status, "kind", ""), "Status")) {
         long code = (long)json_int(status, "code", http_status);
         const char *reason = intern_reason(json_str(status, "reason"), code);
+        if (code == 422 && names_other_uid(status)) {
+            code = 409;
+            reason = "Conflict";
+        }
         const char *message = json_str_or(status, "message", "");
         error_set(err, (int)code, reason, "%s", *message ? message : *reason ? reason : "unknown");
         const cJSON *details = json_get(status, "details");

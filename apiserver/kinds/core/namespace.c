@@ -2,21 +2,8 @@
 #include <string.h>
 #include "apiserver/kinds/kind.h"
 
-static cJSON *confine_to_finalizers(const struct resource *r, cJSON *asked, const cJSON *old)
-{
-    (void)r;
-    cJSON *ns = json_dup(old);
-    copy_field(ns, asked, "spec.finalizers");
-    copy_field(ns, asked, "metadata.uid"); /* preconditions */
-    copy_field(ns, asked, "metadata.resourceVersion");
-    if (!cJSON_GetArraySize(json_path(ns, "spec.finalizers")))
-        json_remove(ns, "spec.finalizers");
-    cJSON_Delete(asked);
-    return ns;
-}
-
 static const struct subresource subs_namespace[] = {
-    {"finalize", .verbs = VERB_UPDATE, .confine = confine_to_finalizers},
+    {"finalize", .verbs = VERB_UPDATE},
     SUB_STATUS,
     SUB_END,
 };

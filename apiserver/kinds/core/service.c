@@ -344,6 +344,7 @@ static struct resource resource_services = {
     .set_defaults = default_service,
     .validate = validate_service,
     .allocator = &service_allocator,
+    .companion = "endpoints",
     .returns_deleted = true,
 };
 

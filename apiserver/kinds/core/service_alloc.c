@@ -8,6 +8,7 @@
 #include "apiserver/kinds/core/services.h"
 #include "apiserver/object/metadata.h"
 #include "apiserver/schema/field_errors.h"
+#include "apiserver/storage/cacher.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/service_address.h"
@@ -291,17 +292,28 @@ static bool allocate_ports(cJSON *service, const cJSON *old, const struct servic
     return true;
 }
 
-/* Does it ask for an address that only another ServiceCIDR can have? */
-static bool asks_beyond(const cJSON *service, const cJSON *old, const struct service_pool *p)
+static bool seems_taken(struct storage *storage, const char *ip)
+{
+    char name[ADDRESS_TEXT_MAX];
+    struct cache *cache =
+        storage_cache(storage, resource_find("networking.k8s.io", "v1", "ipaddresses"));
+    cleanup_stored struct stored *s =
+        cache && canonical_ip(ip, name) ? cache_get(cache, "", name) : NULL;
+    return s != NULL;
+}
+
+/* Does it ask for an address that seems to be taken, or that only another ServiceCIDR can have? */
+static bool asks_beyond(struct storage *storage, const cJSON *service, const cJSON *old,
+                        const struct service_pool *p)
 {
     const cJSON *ip;
     if (!service_needs_ip(service) || service_headless(service))
         return false;
     cJSON_ArrayForEach (ip, json_path(service, "spec.clusterIPs")) {
-        cleanup_free char *why = cJSON_IsString(ip) && !holds_ip(old, ip->valuestring)
-                                     ? service_pool_refuses_ip(p, ip->valuestring)
-                                     : NULL;
-        if (why)
+        if (!cJSON_IsString(ip) || holds_ip(old, ip->valuestring))
+            continue;
+        cleanup_free char *why = service_pool_refuses_ip(p, ip->valuestring);
+        if (why || seems_taken(storage, ip->valuestring))
             return true;
     }
     return false;
@@ -312,7 +324,7 @@ bool service_allocate(struct storage *storage, cJSON *service, const cJSON *old,
 {
     cleanup_service_pool struct service_pool pool = {0};
     service_pool_guess(&pool);
-    if (attempt > 0 || asks_beyond(service, old, &pool)) {
+    if (attempt > 0 || asks_beyond(storage, service, old, &pool)) {
         service_pool_clear(&pool);
         if (!service_pool_load(storage, json_str(old, "metadata.uid"), &pool, err))
             return false;
@@ -366,7 +378,8 @@ bool service_explain_taken(struct storage *storage, const cJSON *asked, const cJ
 }
 
 struct stored *service_create(struct storage *storage, const struct stored *witness,
-                              const cJSON *asked, struct error **err)
+                              const cJSON *asked, const struct allocation_check *check,
+                              struct error **err)
 {
     const struct resource *services = resource_find("", "v1", "services");
     for (int attempt = 0;; attempt++) {
@@ -374,7 +387,8 @@ struct stored *service_create(struct storage *storage, const struct stored *witn
         struct claims claims = {0};
         struct error *why = NULL;
         struct stored *s = NULL;
-        if (service_allocate(storage, service, NULL, attempt, &claims, &why))
+        if (service_allocate(storage, service, NULL, attempt, &claims, &why) &&
+            (!check || check->run(check->context, service, &why)))
             s = storage_create(storage, services, service, witness, claims.items, claims.count,
                                &why);
         claims_clear(&claims);

@@ -23,5 +23,6 @@ bool service_allocate(struct storage *storage, cJSON *service, const cJSON *old,
 bool service_explain_taken(struct storage *storage, const cJSON *asked, const cJSON *old,
                            struct error **err);
 struct stored *service_create(struct storage *storage, const struct stored *witness,
-                              const cJSON *service, struct error **err);
+                              const cJSON *service, const struct allocation_check *check,
+                              struct error **err);
 void service_release(const cJSON *service, struct claims *out);

@@ -85,7 +85,7 @@ check_equal "patches at the same time lose nothing" 20 "$(k get configmap a -o j
 
 # --- deletion -------------------------------------------------------------------------------------
 uid=$(k get configmap a -o jsonpath='{.metadata.uid}')
-check_output "delete: precondition" 'Precondition failed: UID in precondition: u.* 409' call DELETE $CM/a '{"preconditions":{"uid":"u"}}'
+check_output "delete: precondition" 'the UID in the precondition \(u\) does not match.* 409' call DELETE $CM/a '{"preconditions":{"uid":"u"}}'
 check_output "delete: unknown policy" 'propagationPolicy: Unsupported value: .* 422' call DELETE "$CM/a?propagationPolicy=Some"
 check_output "delete: dry run" '"status":"Success".* 200' call DELETE "$CM/a?dryRun=All"
 check_output "delete: Success with details" "\"status\":\"Success\",\"details\":\{\"name\":\"a\",\"kind\":\"configmaps\",\"uid\":\"$uid\"\}.* 200" call DELETE $CM/a

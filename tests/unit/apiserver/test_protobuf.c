@@ -209,6 +209,17 @@ static cJSON *decode_nested(int levels, struct error **err)
     return protobuf_decode(b.data, b.len, err);
 }
 
+START_TEST(test_eviction_of_v1beta1)
+{
+    cleanup_buf struct buf b = {0};
+    struct buf object = {0};
+    metadata(&object, "web");
+    envelope(&b, "policy/v1beta1", "Eviction", &object);
+    cleanup_json cJSON *eviction = protobuf_decode(b.data, b.len, NULL);
+    ck_assert_str_eq(json_str_or(eviction, "metadata.name", ""), "web");
+}
+END_TEST
+
 START_TEST(test_depth_is_bounded)
 {
     cleanup_json cJSON *shallow = decode_nested(50, NULL);
@@ -272,6 +283,7 @@ int main(void)
     tcase_add_test(t, test_deployment);
     tcase_add_test(t, test_zeros_of_a_status);
     tcase_add_test(t, test_secret);
+    tcase_add_test(t, test_eviction_of_v1beta1);
     tcase_add_test(t, test_refusals);
     tcase_add_test(t, test_depth_is_bounded);
     tcase_add_test(t, test_damage_harms_nothing);

@@ -117,20 +117,20 @@ START_TEST(test_pod_graceful)
     ck_assert_int_eq(decide("pods", pod, BODY("'gracePeriodSeconds':5")), DELETE_LATER);
     ck_assert_int_eq(json_int(pod, "metadata.deletionGracePeriodSeconds", -1), 5);
     ck_assert_int_le(deletion_in(pod), 5);
-    ck_assert_int_eq(decide("pods", pod, BODY("'gracePeriodSeconds':0")), DELETE_NOW);
+    ck_assert_int_eq(decide("pods", pod, BODY("'gracePeriodSeconds':0")), DELETE_MARKED);
 }
 END_TEST
 
 START_TEST(test_pod_at_once)
 {
     cleanup_json cJSON *forced = parse(POD "'status':{'phase':'Running'}}");
-    ck_assert_int_eq(decide("pods", forced, BODY("'gracePeriodSeconds':0")), DELETE_NOW);
+    ck_assert_int_eq(decide("pods", forced, BODY("'gracePeriodSeconds':0")), DELETE_MARKED);
     cleanup_json cJSON *unscheduled =
         parse("{'metadata':{'name':'web'},'spec':{'terminationGracePeriodSeconds':30},'status':{'"
               "phase':'Pending'}}");
-    ck_assert_int_eq(decide("pods", unscheduled, ""), DELETE_NOW);
+    ck_assert_int_eq(decide("pods", unscheduled, ""), DELETE_MARKED);
     cleanup_json cJSON *finished = parse(POD "'status':{'phase':'Succeeded'}}");
-    ck_assert_int_eq(decide("pods", finished, ""), DELETE_NOW);
+    ck_assert_int_eq(decide("pods", finished, ""), DELETE_MARKED);
     cleanup_json cJSON *negative = parse(POD "'status':{'phase':'Running'}}");
     ck_assert_int_eq(decide("pods", negative, BODY("'gracePeriodSeconds':-1")), DELETE_LATER);
     ck_assert_int_eq(json_int(negative, "metadata.deletionGracePeriodSeconds", -1), 1);

@@ -104,7 +104,7 @@ static struct stored *create(int apiserver, const char *name, const char *type, 
                              int node_port, struct error **err)
 {
     cleanup_json cJSON *s = new_service(name, type, ip, node_port);
-    return service_create(apiservers[apiserver], NULL, s, err);
+    return service_create(apiservers[apiserver], NULL, s, NULL, err);
 }
 
 static cJSON *delete_change(void *userdata, cJSON *current, const struct stored *stored,

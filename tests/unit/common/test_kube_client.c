@@ -1,6 +1,7 @@
 #include <check.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/client/kube_client_internal.h"
 #include "tests/unit/common/fake_api.h"
 #include "tests/unit/suite.h"
 
@@ -282,6 +283,23 @@ START_TEST(streams)
 }
 END_TEST
 
+static int code_for_invalid(const char *field)
+{
+    cleanup_free char *status = mem_printf("{\"kind\":\"Status\",\"code\":422,\"reason\":\"Invalid\","
+                                           "\"details\":{\"causes\":[{\"field\":\"%s\"}]}}", field);
+    cleanup_error struct error *err = NULL;
+    kube_client_status_error(422, status, strlen(status), &err);
+    ck_assert(kube_error_is(err, err->code == 409 ? "Conflict" : "Invalid"));
+    return err->code;
+}
+
+START_TEST(patch_of_a_replaced_object_is_a_conflict)
+{
+    ck_assert_int_eq(code_for_invalid("metadata.uid"), 409);
+    ck_assert_int_eq(code_for_invalid("spec.replicas"), 422);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("kube_client");
@@ -292,6 +310,7 @@ int main(void)
     tcase_add_test(t, bad_kubeconfigs);
     tcase_add_test(t, paths);
     tcase_add_test(t, requests);
+    tcase_add_test(t, patch_of_a_replaced_object_is_a_conflict);
     tcase_add_test(t, timeout);
     tcase_add_test(t, threads);
     tcase_add_test(t, streams);

@@ -155,7 +155,8 @@ def optional_plugins():
 def label_namespaces_by_webhook():
     def answer(review):
         request = review.pop("request")
-        patch = json.dumps([{"op": "add", "path": "/metadata/labels/by", "value": request["userInfo"]["username"].removeprefix("system:")}])
+        patch = json.dumps([{"op": "add", "path": "/metadata/labels/by", "value": request["userInfo"]["username"].removeprefix("system:")},
+                            {"op": "add", "path": "/metadata/finalizers", "value": ["example.com/hold"]}])
         return {**review, "response": {"uid": request["uid"], "allowed": True, "patchType": "JSONPatch", "patch": base64.b64encode(patch.encode()).decode()}}
 
     routes["/label"] = answer
@@ -173,6 +174,7 @@ def provisioning_and_legacy_file():
         check("a pod does", (pod("new").status, ask(NAMESPACES + "/new").body["status"]), (201, {"phase": "Active"}))
         label_namespaces_by_webhook()
         check("webhooks see the apiserver create it", (pod("hooked").status, ask(NAMESPACES + "/hooked").body["metadata"]["labels"].get("by")), (201, "apiserver"))
+        check("and can add a finalizer", ask(NAMESPACES + "/hooked").body["metadata"].get("finalizers"), ["example.com/hold"])
         refused("its name must be valid", pod("a.b"), 'Namespace "a.b" is invalid')
         answer = pod(image="broken")
         observe("annotations after a failed review", answer.body["metadata"].get("annotations"))

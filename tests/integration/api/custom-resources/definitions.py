@@ -35,7 +35,10 @@ def openapi():
 def termination():
     boats = Boats("termination").define(version("v1", ANYTHING))
     boats.create("a", metadata={"name": "a", "finalizers": ["example.com/hold"]})
-    api.must("DELETE", boats.definition)
+    marked = api.must("DELETE", boats.definition + "?propagationPolicy=Foreground")["metadata"]
+    check_equal("a definition that is deleted in the foreground waits for no garbage collector",
+                ["customresourcecleanup.apiextensions.k8s.io"], marked["finalizers"])
+    check_becomes("  and its objects get a new generation when they are marked", 2, lambda: boats.get("a")["metadata"]["generation"])
     check_becomes("a terminating definition lists no verbs that write", [["delete", "deletecollection", "get", "list", "watch"]],
                   lambda: [r["verbs"] for r in api.ask("GET", f"/apis/{boats.group}/v1").body.get("resources", [])])
     for write in boats.create, boats.apply:
