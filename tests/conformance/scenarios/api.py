@@ -8,7 +8,8 @@ import time
 
 Resource = collections.namedtuple("Resource", "kind version plural namespaced")
 DISCOVERY = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
-PATCH_TYPES = {"merge": "merge-patch+json", "strategic": "strategic-merge-patch+json", "json": "json-patch+json"}
+PATCH_TYPES = {"merge": "merge-patch+json", "strategic": "strategic-merge-patch+json", "json": "json-patch+json",
+               "apply": "apply-patch+yaml"}
 BROKEN = (OSError, http.client.HTTPException, ValueError)
 
 
@@ -35,9 +36,10 @@ class Api:
     def connect(self, timeout=90):
         return http.client.HTTPSConnection(self.address, context=self.tls, timeout=timeout)
 
-    def call(self, method, path, body=None, patch="merge", accept="application/json"):
-        """Returns the status and the body, which is parsed if it is a JSON object."""
+    def call(self, method, path, body=None, patch="merge", accept="application/json", user=None):
+        """Returns the status and the body, which is parsed if it is a JSON object. A `user` has all rights."""
         headers = {"Content-Type": "application/" + (PATCH_TYPES[patch] if method == "PATCH" else "json"), "Accept": accept}
+        headers.update({"Impersonate-User": user, "Impersonate-Group": "system:masters", "User-Agent": user} if user else {})
         for is_retry in (False, True):  # the server may have closed an idle connection
             connection = self.local.connection = getattr(self.local, "connection", None) or self.connect()
             try:

@@ -1,0 +1,147 @@
+"""With `observe: true`, a mutating and a validating webhook see every write in the scenario's namespace.
+
+The view has each call for the user "operator" (operators.py) in this step, in order and with what it was shown. Of the controllers'
+calls, whose number depends on timing, it has who asked for what.
+"""
+import base64
+import http.server
+import json
+import ssl
+import threading
+from pathlib import Path
+
+from api import at
+from cluster import wait_for
+from ignored import flatten
+from names import TOKEN
+from session import Player
+
+OPERATOR = "operator"
+PROBE = "webhook-probe"
+STAGES = {"mutating": "MutatingWebhookConfiguration", "validating": "ValidatingWebhookConfiguration"}
+# Their values differ in every run, but not whether they are there.
+SERVER_FIELDS = ("name", "namespace", "uid", "resourceVersion", "creationTimestamp")
+
+
+def fields_of(thing):
+    if not thing:
+        return {}
+    thing = json.loads(TOKEN.sub("<generated>", json.dumps(thing)))  # an object that is refused has no alias
+    metadata = thing.setdefault("metadata", {})
+    entries = metadata.pop("managedFields", [])
+    fields = {"metadata has": " ".join(key for key in SERVER_FIELDS if metadata.get(key)), **flatten(thing.get("kind", ""), thing)}
+    if thing.get("kind") not in ("Scale", "Eviction"):  # Kubernetes shows managedFields even in these
+        fields["operator owns"] = " ".join(sorted(each["operation"] for each in entries if each["manager"] == OPERATOR))
+    return fields
+
+
+def changes(old, new):
+    return {path: new.get(path, "<absent>") for path in {*old, *new} if old.get(path) != new.get(path)} or None
+
+
+def describe_options(request):
+    options = {key: value for key, value in (request.get("options") or {}).items() if key != "apiVersion" and value}
+    return json.dumps({**options, **({"preconditions": sorted(options["preconditions"])} if "preconditions" in options else {})},
+                      sort_keys=True)
+
+
+def describe(request):
+    return " ".join([request["operation"], f"{request['resource']['resource']}/{request.get('subResource', '')}".rstrip("/"),
+                     f"{request['kind']['version']}.{request['kind']['kind']}", "named" if request.get("name") else "unnamed"])
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def do_POST(self):
+        review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        request = review.pop("request")
+        response = self.server.answer(self.path[1:].partition("?")[0], request)
+        body = json.dumps({**review, "response": {**response, "uid": request["uid"]}}).encode()
+        self.send_response(200)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", len(body))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+class Webhooks(Player):
+    def set_up(self):
+        self.server, self.calls, self.behaviour, self.probed = None, [], {}, set()
+        if not self.session.body.get("observe"):
+            return
+        self.serve()
+        for stage, kind in STAGES.items():
+            self.api.must("POST", self.api.path(kind), {"metadata": {"name": self.session.id}, "webhooks": [self.webhook(stage)]})
+        probe = self.api.path("ConfigMap", self.session.id) + "?dryRun=All", {"metadata": {"name": PROBE}}
+        wait_for("the webhooks", lambda: self.api.call("POST", *probe) and len(self.probed) == len(STAGES))
+
+    def serve(self):
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(f"{self.cluster.pki}/server.crt", f"{self.cluster.pki}/server.key")
+        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.server.socket = tls.wrap_socket(self.server.socket, server_side=True, do_handshake_on_connect=False)
+        self.server.socket.listen(100)
+        self.server.answer, self.server.handle_error = self.answer, lambda *_: None
+        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+
+    def webhook(self, stage):
+        rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["CREATE", "UPDATE", "DELETE"]}
+        authority = base64.b64encode(Path(self.cluster.pki, "ca.crt").read_bytes()).decode()
+        return {"name": f"{stage}.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"], "timeoutSeconds": 30,
+                "clientConfig": {"url": f"https://127.0.0.1:{self.server.server_port}/{stage}", "caBundle": authority},
+                "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": self.session.id}},
+                "rules": [{**rule, "resources": ["*/*"], "scope": "Namespaced"}, {**rule, "resources": ["namespaces", "namespaces/*"]}]}
+
+    def answer(self, stage, request):
+        if request.get("name") == PROBE:
+            self.probed.add(stage)
+            return {"allowed": True}
+        self.calls.append((self.session.step, stage, request))
+        wanted, user = self.behaviour, request["userInfo"]["username"]
+        if not describe(request).startswith(wanted.get("webhook") or "nothing") or wanted.get("user", user) != user:
+            return {"allowed": True}
+        if wanted.get("deny") == stage:
+            return {"allowed": False, "status": {"code": 403, "message": "not now"}}
+        if stage == "mutating" and "patch" in wanted:
+            return {"allowed": True, "patchType": "JSONPatch", "patch": base64.b64encode(json.dumps(wanted["patch"]).encode()).decode()}
+        return {"allowed": True}
+
+    def step_webhook(self, step):
+        """{webhook: "UPDATE pods", user: NAME, deny: mutating|validating, patch: JSON PATCH}: from now on, for such requests."""
+        self.behaviour = step
+
+    def operator_calls(self, calls):
+        """An object is shown as its changes from the old one, or from that of the previous call."""
+        entries, shown_old, shown_new = {}, {}, {}
+        for stage, request in calls:
+            old, new = (fields_of(request.get(member)) for member in ("oldObject", "object"))
+            entry = {"request": f"{stage} {describe(request)}", "options": describe_options(request),
+                     "old": changes(shown_old, old) if shown_old else old.get("metadata has"),
+                     "object": changes(old or shown_new, new) if new else None}
+            shown_old, shown_new = old, new
+            entries[f"Admission/{len(entries) + 1}"] = entry
+        return entries
+
+    def observe(self):
+        calls = [(stage, request) for step, stage, request in list(self.calls) if step == self.session.step > 0]
+        entries = self.operator_calls(call for call in calls if call[1]["userInfo"]["username"] == OPERATOR)
+        for stage, request in calls:
+            user = request["userInfo"]["username"]
+            if stage == "mutating" and user.startswith("system:") and request["resource"]["resource"] != "events":
+                policy = at(request, "options.propagationPolicy", "")
+                entries.setdefault(f"Requests/{user.rpartition(':')[2]}", {})[f"{describe(request)} {policy}".strip()] = True
+        return entries
+
+    def tear_down(self):
+        if self.server:
+            for kind in STAGES.values():
+                self.api.call("DELETE", self.api.path(kind, name=self.session.id))
+            self.server.shutdown()
+
+
+PLAYER = Webhooks
