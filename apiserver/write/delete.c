@@ -87,11 +87,13 @@ static cJSON *attempt_deletion(void *userdata, cJSON *current, const struct stor
     json_cleanup(&d->object);
     d->object = json_dup(current);
     d->outcome = delete_decide(r, d->object, &d->options, err);
+    /* Before admission, which may parse parts of `current` that are still text in the copy. */
+    bool is_changed = d->outcome != DELETE_NOW && !json_equal(d->object, current);
     if (d->outcome == DELETE_FAILED || d->outcome == DELETE_PENDING ||
         !admit_deletion(d, current, d->object, err))
         return NULL;
     if (d->outcome != DELETE_NOW)
-        return json_equal(d->object, current) ? NULL : json_dup(d->object);
+        return is_changed ? json_dup(d->object) : NULL;
     copy_field(d->object, current, "metadata.finalizers"); /* their removal is never stored */
     d->u.delete_instead = true;
     if (r->allocator)

@@ -10,6 +10,7 @@ steps:
 - {send: PUT, to: Lease/c, with: {metadata: {name: c, uid: other, resourceVersion: "5"}}}
 - {send: POST, to: ConfigMap, with: {metadata: {name: c, resourceVersion: "5"}}}
 - {send: DELETE, to: ConfigMap, query: fieldSelector=metadata.name=a}
+- {send: DELETE, to: ConfigMap/a}
 - {send: POST, to: ConfigMap, with: {metadata: {name: a}}}
 --- # Kubernetes' result, written by `run record`
 - step: 0
