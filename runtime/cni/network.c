@@ -59,9 +59,12 @@ static bool prepare_bridge(struct netlink *n, const struct cni_config *c, struct
 struct network {
     const struct cni_config *config;
     struct netlink *netlink;
+    const char *leases_dir;
 };
 
-static bool lives(void *userdata, const char *container, const char *interface)
+/* A container that is gone keeps its address until its host ports are closed, or they would lead to
+ * the next pod with that address. */
+static bool keeps_address(void *userdata, const char *container, const char *interface)
 {
     const struct network *w = userdata;
     cleanup_free char *result =
@@ -69,7 +72,8 @@ static bool lives(void *userdata, const char *container, const char *interface)
     char outside[16];
     struct link link;
     pod_bridge_port_name(w->config->name, container, interface, outside);
-    return access(result, F_OK) == 0 || !link_find(w->netlink, outside, &link, NULL) || link.index;
+    return access(result, F_OK) == 0 || !link_find(w->netlink, outside, &link, NULL) ||
+           link.index || !ports_close(w->leases_dir, w->config, container, NULL);
 }
 
 /* Made of the pod's address: who knows the neighbour of an address that came round again still
@@ -153,8 +157,8 @@ static bool reserve(struct netlink *n, const struct cni_config *c, const struct 
         return false;
     bool ok = true;
     for (size_t i = 0; ok && i < c->range_count; i++)
-        ok = leases_take(&l, i, &c->ranges[i], call->container, call->interface, lives,
-                         &(struct network){c, n}, &ips[i], err);
+        ok = leases_take(&l, i, &c->ranges[i], call->container, call->interface, keeps_address,
+                         &(struct network){c, n, l.dir}, &ips[i], err);
     if (ok && ports_open(l.dir, c, call->container, ips, err))
         return true;
     ports_close(l.dir, c, call->container, NULL);

@@ -215,8 +215,12 @@ START_TEST(a_full_range_gives_away_only_the_address_of_a_pod_that_is_gone)
           "touch -d '1 hour ago' 10.9.1.* && printf 'gone\\r\\neth0' >10.9.1.6");
     ck_assert_str_eq(call('A', "new", netns, FIVE_ADDRESSES),
                      "all addresses of 10.9.1.0/29 are taken");
-    shell("touch -d '1 hour ago' $root/net/10.9.1.6");
+    shell("cd $root/net && touch -d '1 hour ago' 10.9.1.6 && mkdir host-ports && "
+          "rule='add rule ip host-ports to-pods tcp dport %s dnat to 10.9.1.%s:80\\n' && "
+          "printf \"$rule\" 8080 6 >host-ports/gone && printf \"$rule\" 8081 3 >host-ports/known");
     ck_assert_str_eq(call('A', "new", netns, FIVE_ADDRESSES), "");
+    shell("test ! -e $root/net/host-ports/gone && nft list table ip host-ports >$root/table && "
+          "grep -q 10.9.1.3:80 $root/table && ! grep -q 10.9.1.6:80 $root/table");
     shell("cd $root/net && grep -q new 10.9.1.6 && grep -q running 10.9.1.2 && "
           "grep -q known 10.9.1.3");
 }
