@@ -26,6 +26,10 @@ join_both() {
 start_machines one=192.0.2.10 two=192.0.2.20 three=192.0.2.30
 must "init" both on one skiff init -- import_busybox one
 check_equal "one machine has one replica of each add-on" "1 1 " "$(replicas)"
+deployment scale "${ADDONS[0]}" --replicas=2 >/dev/null && deployment scale "${ADDONS[1]}" --replicas=0 >/dev/null
+must "a cluster whose add-ons the user has scaled is upgraded, as at each start of a node container" on one skiff upgrade
+check_equal "the upgrade keeps the user's numbers" "2 0 " "$(replicas)"
+for addon in "${ADDONS[@]}"; do deployment scale "$addon" --replicas=1 >/dev/null; done
 must "two control planes join at once" join_both
 recovers "each machine gets a pod of each add-on" are_spread
 

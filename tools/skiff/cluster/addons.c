@@ -1,6 +1,7 @@
 /* The objects that joining needs, and the add-ons.
  * The manifests of deploy/addons are compiled in and adapted to the settings here. They are applied
  * by `init` and `upgrade` only, so an administrator's changes last until the next upgrade.
+ * Only a changed number of replicas lasts longer.
  * Only the objects that Skiff has created are updated and deleted (ownership.h). */
 #include "tools/skiff/cluster/addons.h"
 #include <string.h>
@@ -23,7 +24,8 @@
 #include "tools/skiff/cluster/ownership.h"
 #include "tools/skiff/cluster/await.h"
 
-/* The replica count that skiff last chose. A Deployment is scaled only when that choice changes. */
+/* The replica count that skiff last chose. A Deployment is scaled only when that choice changes,
+ * and only while it has that count. */
 #define REPLICAS_ANNOTATION "skiff.dev/replicas"
 /* On the published settings. Without it, the add-ons are those of a release that kept no record. */
 #define RECORDS_ANNOTATION "skiff.dev/records-created-objects"
@@ -257,12 +259,21 @@ static int replicas_for_nodes(struct kube_client *client, struct error **err)
     return ready < REPLICAS_MAX ? ready : REPLICAS_MAX;
 }
 
-/* 0 if there is no Deployment. */
-static int chosen_replicas(struct kube_client *client, const char *path, int if_unrecorded)
+static const char *recorded_replicas(const cJSON *live)
 {
-    cleanup_json cJSON *live = api_get(client, NULL, "%s", path);
-    const char *chosen = json_map_str(json_path(live, "metadata.annotations"), REPLICAS_ANNOTATION);
-    return chosen ? atoi(chosen) : live ? if_unrecorded : 0;
+    return json_map_str(json_path(live, "metadata.annotations"), REPLICAS_ANNOTATION);
+}
+
+/* 0 if there is no Deployment. */
+static int chosen_replicas(const cJSON *live, int if_unrecorded)
+{
+    return recorded_replicas(live) ? atoi(recorded_replicas(live)) : live ? if_unrecorded : 0;
+}
+
+static bool is_scaled_by_user(const cJSON *live)
+{
+    return recorded_replicas(live) &&
+           json_int(live, "spec.replicas", 1) != chosen_replicas(live, 0);
 }
 
 static void set_replicas(cJSON *deployment, int replicas)
@@ -271,6 +282,20 @@ static void set_replicas(cJSON *deployment, int replicas)
     json_set_int(deployment, "spec.replicas", replicas);
     json_map_set_str(json_ensure_object(deployment, "metadata.annotations"), REPLICAS_ANNOTATION,
                      text);
+}
+
+static bool choose_replicas(struct kube_client *client, const char *path, int for_nodes,
+                            cJSON *deployment, struct error **err)
+{
+    struct error *failure = NULL;
+    cleanup_json cJSON *live = api_get(client, &failure, "%s", path);
+    int chosen = chosen_replicas(live, UNRECORDED_REPLICAS);
+    set_replicas(deployment, chosen > for_nodes || is_scaled_by_user(live) ? chosen : for_nodes);
+    if (is_scaled_by_user(live))
+        json_set_int(deployment, "spec.replicas", json_int(live, "spec.replicas", 1));
+    bool is_known = live || failure->code == 404;
+    error_move(is_known ? NULL : err, failure);
+    return is_known;
 }
 
 static bool apply_addon(const struct machine *machine, struct kube_client *client,
@@ -287,10 +312,8 @@ static bool apply_addon(const struct machine *machine, struct kube_client *clien
             continue;
         add_tracing(machine, object);
         cleanup_free char *path = deployment_path(client, addon, err);
-        if (!path)
+        if (!path || !choose_replicas(client, path, replicas, object, err))
             return false;
-        int chosen = chosen_replicas(client, path, UNRECORDED_REPLICAS);
-        set_replicas(object, chosen > replicas ? chosen : replicas);
         /* The image keeps its name, so its stamp is what makes a new one roll out. */
         cleanup_free char *stamp = images_stamp(addon->image);
         json_map_set_str(json_ensure_object(object, "spec.template.metadata.annotations"),
@@ -363,7 +386,10 @@ static bool scale_deployment(struct kube_client *client, const char *deployment,
 {
     cleanup_free char *path = mem_printf("%s?fieldManager=skiff", deployment);
     for (int i = 0; i < REPLICAS_MAX; i++) {
-        int chosen = chosen_replicas(client, deployment, REPLICAS_MAX);
+        cleanup_json cJSON *live = api_get(client, NULL, "%s", deployment);
+        if (is_scaled_by_user(live))
+            return true;
+        int chosen = chosen_replicas(live, REPLICAS_MAX);
         int replicas = chosen < REPLICAS_MAX ? replicas_for_nodes(client, err) : chosen;
         if (replicas <= chosen)
             return replicas >= 0;
@@ -415,9 +441,11 @@ static void explain_missing_pod(struct kube_client *client, const cJSON *deploym
                name, (int)strcspn(warning, "\n"), warning, namespace);
 }
 
-static bool has_available_pod(const cJSON *deployment)
+/* One that the user has scaled to zero needs no pod. */
+static bool is_available(const cJSON *deployment)
 {
-    return json_int(deployment, "status.availableReplicas", 0) > 0;
+    return json_int(deployment, "status.availableReplicas", 0) > 0 ||
+           (is_scaled_by_user(deployment) && json_int(deployment, "spec.replicas", 1) == 0);
 }
 
 bool addons_are_available(const struct machine *machine, struct kube_client *client,
@@ -427,10 +455,10 @@ bool addons_are_available(const struct machine *machine, struct kube_client *cli
         if (!runs_pods(machine, &addons[i]))
             continue;
         cleanup_free char *path = deployment_path(client, &addons[i], err);
-        cleanup_json cJSON *live = path ? api_await(client, path, has_available_pod, err) : NULL;
+        cleanup_json cJSON *live = path ? api_await(client, path, is_available, err) : NULL;
         if (!live)
             return false;
-        if (!has_available_pod(live)) {
+        if (!is_available(live)) {
             explain_missing_pod(client, live, err);
             return false;
         }
