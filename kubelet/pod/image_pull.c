@@ -105,13 +105,24 @@ static void add_secret(struct keyring *ring, struct kubelet *k, const cJSON *pod
     set_source(ring, source, secret, true);
 }
 
-static void add_secrets(struct keyring *ring, struct kubelet *k, const cJSON *pod,
-                        const char *image, int64_t max_age_ms)
+/* The pod's worker would cancel its pulls, but may itself be the one that reads the Secrets. */
+static bool cancel_if_ending(struct pod *p)
+{
+    pthread_mutex_lock(&p->lock);
+    if (p->removed || p->end_phase || json_str(p->object->json, "metadata.deletionTimestamp"))
+        atomic_store(&p->cancel_pulls, true);
+    pthread_mutex_unlock(&p->lock);
+    return atomic_load(&p->cancel_pulls);
+}
+
+/* Each Secret may take a request, so this stops when the pod ends. */
+static void add_secrets(struct keyring *ring, struct pod *p, const cJSON *pod, const char *image,
+                        int64_t max_age_ms)
 {
     const cJSON *reference;
     cJSON_ArrayForEach (reference, json_path(pod, "spec.imagePullSecrets"))
-        if (*json_str_or(reference, "name", ""))
-            add_secret(ring, k, pod, json_str(reference, "name"), image, max_age_ms);
+        if (*json_str_or(reference, "name", "") && !cancel_if_ending(p))
+            add_secret(ring, p->kubelet, pod, json_str(reference, "name"), image, max_age_ms);
 }
 
 /* The pod's ServiceAccount, if a credential provider for the image uses it. */
@@ -161,7 +172,7 @@ bool image_pull_is_optional(struct pod *p, const cJSON *pod, const char *contain
     if (pull_records_allow(records, image, id, NULL) || (offline_is_active() && pod_has_run(pod)))
         return true;
     cleanup_keyring struct keyring ring = {0};
-    add_secrets(&ring, p->kubelet, pod, image, SECRET_AGE_MS);
+    add_secrets(&ring, p, pod, image, SECRET_AGE_MS);
     for (size_t i = 0; i < ring.count; i++)
         if (pull_records_allow(records, image, id, &ring.keys[i].secret))
             return true;
@@ -181,7 +192,7 @@ void image_pull_check_secrets(struct pod *p, const cJSON *pod, const char *image
 {
     cleanup_keyring struct keyring ring = {0};
     if (!offline_is_active())
-        add_secrets(&ring, p->kubelet, pod, image, SECRET_AGE_MS);
+        add_secrets(&ring, p, pod, image, SECRET_AGE_MS);
 }
 
 /* --- watching a pull --- */
@@ -311,7 +322,11 @@ char *image_pull(struct pod *p, const cJSON *pod, const char *image, unsigned st
 {
     struct kubelet *k = p->kubelet;
     cleanup_keyring struct keyring ring = {0};
-    add_secrets(&ring, k, pod, image, 0);
+    add_secrets(&ring, p, pod, image, 0);
+    if (atomic_load(&p->cancel_pulls)) {
+        error_setf(err, "the pull was cancelled, because the pod has ended");
+        return NULL;
+    }
     add_providers(&ring, k, pod, image);
     add_node_file(&ring, k, image);
     bool may_be_private = ring.count && ring.keys[0].secret.uid;

@@ -856,6 +856,32 @@ static bool is_there(const char *file)
     return access(path, F_OK) == 0;
 }
 
+static atomic_int missing_secrets;
+
+static void delete_at_missing_secret(void *userdata, const cJSON *object, const char *field, const char *type, const char *reason,
+                                     const char *message)
+{
+    (void)userdata, (void)object, (void)field, (void)type, (void)message;
+    if (strcmp(reason, "FailedToRetrieveImagePullSecret") == 0 && missing_secrets++ == 0)
+        delete_pod(30);
+}
+
+START_TEST(reads_no_more_pull_secrets_when_it_is_deleted)
+{
+    enum { SECRETS = 1000 };
+    cleanup_json cJSON *spec = parse(SIMPLE);
+    for (int i = 0; i < SECRETS; i++)
+        cJSON_AddItemToArray(json_ensure_array(spec, "imagePullSecrets"), parse("{\"name\":\"missing\"}"));
+    cleanup_free char *text = json_text(spec);
+    runtime.image_present = _i;
+    k.api.event = delete_at_missing_secret;
+    create(text);
+    wait_for(NULL, NULL);
+    ck_assert_int_lt(missing_secrets, SECRETS);
+    ck_assert_int_eq(calls("Pull"), 0);
+}
+END_TEST
+
 START_TEST(shows_an_image)
 {
     cleanup_free char *layers = make_layers(1), *inside = in_volume("new"), *mounted = in_volume("");
@@ -1184,6 +1210,7 @@ int main(void)
     tcase_add_test(t, comes_back_after_a_power_loss);
     tcase_add_test(t, survives_failures_around_it);
     tcase_add_test(t, waits_for_its_image);
+    tcase_add_loop_test(t, reads_no_more_pull_secrets_when_it_is_deleted, 0, 2);
     tcase_add_test(t, shows_an_image);
     tcase_add_test(t, has_the_runtime_mount_an_image);
     tcase_add_test(t, gives_the_runtime_no_subpath_that_leaves_an_image);
