@@ -8,6 +8,8 @@
 #include "common/base/saturate.h"
 #include "common/base/text.h"
 #include "common/json/json.h"
+#include "common/json/json_find.h"
+#include "common/pod/claims.h"
 #include "common/pod/declared_features.h"
 #include "common/pod/resources.h"
 #include "common/pod/sysctls.h"
@@ -41,72 +43,103 @@ bool admission_check_pod(const cJSON *pod, const cJSON *node, const char *allowe
     return false;
 }
 
-static bool is_counted_in_bytes(const char *resource)
+bool admission_is_extended(const char *resource)
 {
-    return text_after(resource, "hugepages-") || same_text(resource, "ephemeral-storage");
+    return strchr(resource, '/') && !strstr(resource, "kubernetes.io/");
 }
 
-bool admission_needs_bytes(const cJSON *pod)
+static bool is_scalar(const char *resource)
+{
+    return text_after(resource, "hugepages-") || same_text(resource, "ephemeral-storage") ||
+           admission_is_extended(resource);
+}
+
+bool admission_needs_scalars(const cJSON *pod)
 {
     cleanup_json cJSON *requests = quota_pod_amounts(pod, "requests");
     const cJSON *request;
     cJSON_ArrayForEach (request, requests)
-        if (is_counted_in_bytes(request->string))
+        if (is_scalar(request->string))
             return true;
     return false;
 }
 
-static bool check_amount(const char *resource, int64_t requested, int64_t used, int64_t capacity,
-                         struct error **err)
+int64_t admission_request(const cJSON *pod, const char *resource)
 {
-    if (requested <= 0 || saturating_add(requested, used) <= capacity)
-        return true;
-    cleanup_free char *reason = mem_printf("OutOf%s", resource);
-    error_setf(err,
-               "Node didn't have enough resource: %s, requested: %lld, used: %lld, capacity: %lld",
-               resource, (long long)requested, (long long)used, (long long)capacity);
-    if (err)
-        error_set_reason(*err, reason);
-    return false;
+    if (same_text(resource, "pods"))
+        return 1;
+    if (one_of(resource, "cpu,memory")) {
+        struct pod_resources own;
+        pod_effective_resources(pod, &own);
+        return same_text(resource, "cpu") ? own.cpu_request_milli : own.memory_request;
+    }
+    cleanup_json cJSON *requests = quota_pod_amounts(pod, "requests");
+    return quantity_text_value(json_map_str(requests, resource));
 }
 
-static bool check_bytes(const cJSON *pod, const cJSON *used, const cJSON *allocatable,
-                        struct error **err)
+void shortages_clear(struct shortages *all)
 {
+    for (size_t i = 0; i < all->count; i++)
+        free(all->items[i].resource);
+    free(all->items);
+}
+
+static void add_if_short(struct shortages *all, const char *resource, int64_t requested,
+                         int64_t used, int64_t capacity)
+{
+    if (requested <= 0 || saturating_add(requested, used) <= capacity)
+        return;
+    ARRAY_GROW(all->items, all->count);
+    all->items[all->count++] = (struct shortage){mem_strdup(resource), requested, used, capacity};
+}
+
+static bool is_provided_by_claim(const cJSON *pod, const char *resource)
+{
+    return json_find(json_path(pod, EXTENDED_CLAIM_STATUS ".requestMappings"), "resourceName",
+                     resource) != NULL;
+}
+
+struct shortages admission_find_shortages(const cJSON *pod, const struct node_amounts *used,
+                                          const struct node_amounts *allocatable)
+{
+    struct shortages all = {0};
+    struct pod_resources own;
+    pod_effective_resources(pod, &own);
+    if (allocatable->pods > 0)
+        add_if_short(&all, "pods", 1, used->pods, allocatable->pods);
+    if (allocatable->cpu_milli > 0)
+        add_if_short(&all, "cpu", own.cpu_request_milli, used->cpu_milli, allocatable->cpu_milli);
+    if (allocatable->memory > 0)
+        add_if_short(&all, "memory", own.memory_request, used->memory, allocatable->memory);
     cleanup_json cJSON *requests = quota_pod_amounts(pod, "requests");
     const cJSON *request;
     cJSON_ArrayForEach (request, requests) {
-        const char *name = request->string;
-        if (is_counted_in_bytes(name) &&
-            !check_amount(name, quantity_text_value(json_map_str(requests, name)),
-                          quantity_text_value(json_map_str(used, name)),
-                          quantity_text_value(json_map_str(allocatable, name)), err))
-            return false;
+        const char *name = request->string, *capacity = json_map_str(allocatable->scalars, name);
+        if (admission_is_extended(name) ? capacity && !is_provided_by_claim(pod, name)
+                                        : is_scalar(name))
+            add_if_short(&all, name, quantity_text_value(cJSON_GetStringValue(request)),
+                         quantity_text_value(json_map_str(used->scalars, name)),
+                         quantity_text_value(capacity));
     }
-    return true;
+    return all;
 }
 
-bool admission_check_fit(const cJSON *pod, const struct node_amounts *used,
-                         const struct node_amounts *allocatable, bool is_port_taken,
-                         struct error **err)
+bool admission_check_fit(const struct shortages *shortages, bool is_port_taken, struct error **err)
 {
-    struct pod_resources own;
-    pod_effective_resources(pod, &own);
-    const struct {
-        const char *name;
-        int64_t own, used, capacity;
-    } limits[] = {
-        {"pods", 1, used->pods, allocatable->pods},
-        {"cpu", own.cpu_request_milli, used->cpu_milli, allocatable->cpu_milli},
-        {"memory", own.memory_request, used->memory, allocatable->memory},
-    };
-    for (size_t i = 0; i < ARRAY_LEN(limits); i++)
-        if (limits[i].capacity > 0 &&
-            !check_amount(limits[i].name, limits[i].own, limits[i].used, limits[i].capacity, err))
-            return false;
-    if (is_port_taken)
+    if (shortages->count) {
+        const struct shortage *first = shortages->items;
+        cleanup_free char *reason = mem_printf("OutOf%s", first->resource);
+        error_setf(
+            err,
+            "Node didn't have enough resource: %s, requested: %lld, used: %lld, capacity: %lld",
+            first->resource, (long long)first->requested, (long long)first->used,
+            (long long)first->capacity);
+        if (err)
+            error_set_reason(*err, reason);
+    } else if (is_port_taken) {
         error_set(
             err, 0, "NodePorts",
             "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports");
-    return !is_port_taken && check_bytes(pod, used->bytes, allocatable->bytes, err);
+    }
+    return !shortages->count && !is_port_taken;
 }

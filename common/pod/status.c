@@ -440,10 +440,10 @@ static void add_conditions(const struct status_input *in, cJSON *status,
     add_condition(in, conditions, &ready);
     add_condition(in, conditions, &containers_ready);
     add_condition(in, conditions, &(struct condition){"PodScheduled", true, NULL, NULL});
-    if (in->disrupted)
+    if (in->disruption)
         add_condition(
             in, conditions,
-            &(struct condition){"DisruptionTarget", true, "TerminationByKubelet", in->end_message});
+            &(struct condition){"DisruptionTarget", true, "TerminationByKubelet", in->disruption});
 }
 
 /* --- addresses --- */
@@ -516,8 +516,15 @@ cJSON *status_compute(const struct status_input *in)
         cJSON_AddItemToArray(init_statuses, s);
     }
     const char *end = pod_is_terminal(in->pod) ? json_str(in->pod, "status.phase") : in->end_phase;
-    json_set_str(status, "phase",
-                 end ? end : status_phase(in->pod, init_statuses, statuses, in->terminal));
+    const char *phase = status_phase(in->pod, init_statuses, statuses, in->terminal);
+    /* As in Kubernetes, a pod that the kubelet terminates succeeds if its containers do. */
+    if (in->disruption && in->terminal && strcmp(phase, "Succeeded") == 0) {
+        json_remove(status, "reason");
+        json_remove(status, "message");
+    } else if (end) {
+        phase = end;
+    }
+    json_set_str(status, "phase", phase);
     if (has_init)
         json_set(status, "initContainerStatuses", init_statuses);
     else

@@ -27,7 +27,7 @@ struct status_input {
     const char *runtime; /* the beginning of containers' ids; NULL: containerd */
     const char *end_phase, *end_reason, *end_message; /* NULL, or what ends the pod */
     bool rejected;                                    /* with end_phase: it was not admitted */
-    bool disrupted;           /* with end_phase: it was the kubelet's choice */
+    const char *disruption;   /* with end_phase, if that was the kubelet's choice: why */
     bool recursive_read_only; /* the pod's runtime handler supports it */
     bool terminal;            /* it came to its end: nothing will be started again */
     int64_t now;              /* seconds */

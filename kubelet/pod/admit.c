@@ -12,7 +12,9 @@
 #include "common/pod/admission.h"
 #include "common/pod/host_ports.h"
 #include "kubelet/cgroup/usage.h"
+#include "kubelet/devices/plugins.h"
 #include "kubelet/pod/pod.h"
+#include "kubelet/pod/preemption.h"
 #include "kubelet/thresholds.h"
 
 /* --- AppArmor --- */
@@ -44,51 +46,77 @@ static char *admit_apparmor(const cJSON *pod)
 
 /* --- what the scheduler would have seen to, for pods that name their node themselves --- */
 
-/* The huge pages and ephemeral storage that the node has, and what its other pods asked for. */
-static void count_bytes(struct kubelet *k, const struct pod *p, cJSON *used, cJSON *capacity)
+/* Sums the requests of the other pods if `used` is not NULL. Returns whether one of them has a host port of this pod. */
+static bool survey_other_pods(const struct pod *p, const cJSON *pod, cJSON *used)
 {
-    struct pod **list = pods_all(k);
+    bool is_port_taken = false;
+    struct pod **list = pods_all(p->kubelet);
     for (size_t i = 0; list[i]; i++) {
         pthread_mutex_lock(&list[i]->lock);
-        if (list[i] != p && list[i]->admitted && !list[i]->resources_released &&
-            !pod_is_terminal(list[i]->object->json)) {
-            cleanup_json cJSON *requests = quota_pod_amounts(list[i]->object->json, "requests");
+        if (list[i] != p && pod_holds_resources(list[i])) {
+            cleanup_json cJSON *requests = used ? quota_pod_amounts(list[i]->object->json, "requests") : NULL;
             quota_sum(used, requests, NULL, false);
+            is_port_taken = is_port_taken || host_ports_conflict(pod, list[i]->object->json);
         }
         pthread_mutex_unlock(&list[i]->lock);
     }
     pods_free_list(list);
+    return is_port_taken;
+}
+
+/* The node's huge pages, ephemeral storage and extended resources. That of a device plugin is left out while the plugin has no
+ * healthy device, as after a reboot, so that the pod waits for it. */
+static cJSON *scalar_capacity(struct kubelet *k)
+{
+    cleanup_object struct kube_object *node = k->agent ? k->node_object(k->agent) : NULL;
+    cleanup_json cJSON *devices = cJSON_CreateObject();
+    if (k->device_plugins)
+        device_plugins_report(k->device_plugins, devices);
+    cJSON *capacity = cJSON_CreateObject();
+    const cJSON *amount;
+    cJSON_ArrayForEach (amount, node ? json_path(node->json, "status.capacity") : NULL)
+        if (admission_is_extended(amount->string) && !json_get(json_get(devices, "capacity"), amount->string))
+            json_map_set(capacity, amount->string, json_dup(amount));
+    cJSON_ArrayForEach (amount, json_get(devices, "capacity"))
+        if (!same_text(json_map_str(json_get(devices, "allocatable"), amount->string), "0"))
+            json_map_set(capacity, amount->string, json_dup(amount));
     node_add_hugepages(capacity);
     cleanup_free char *storage = mem_printf("%lld", (long long)(k->allocatable_ephemeral > 0 ? k->allocatable_ephemeral : INT64_MAX));
     json_map_set_str(capacity, "ephemeral-storage", storage);
+    return capacity;
 }
 
-/* A pod that has left the API is about to give its ports up, and the scheduler counts them as free. */
-static bool host_port_is_taken(struct kubelet *k, const struct pod *p, const cJSON *pod)
+/* Kubernetes allocates devices before it counts anything else, and preempts no pod for them. */
+static bool check_devices(struct kubelet *k, const struct shortages *shortages, struct error **err)
 {
-    bool taken = false;
-    struct pod **list = pods_all(k);
-    for (size_t i = 0; list[i] && !taken; i++) {
-        pthread_mutex_lock(&list[i]->lock);
-        taken = list[i] != p && list[i]->admitted && !list[i]->resources_released && !list[i]->removed &&
-                !pod_is_terminal(list[i]->object->json) && host_ports_conflict(pod, list[i]->object->json);
-        pthread_mutex_unlock(&list[i]->lock);
+    for (size_t i = 0; k->device_plugins && i < shortages->count; i++) {
+        const struct shortage *s = &shortages->items[i];
+        if (!device_plugins_own(k->device_plugins, s->resource))
+            continue;
+        error_set(err, 0, "UnexpectedAdmissionError",
+                  "Allocate failed due to requested number of devices unavailable for %s. Requested: %lld, Available: %lld, which is unexpected",
+                  s->resource, (long long)s->requested, (long long)(s->capacity > s->used ? s->capacity - s->used : 0));
+        return false;
     }
-    pods_free_list(list);
-    return taken;
+    return true;
 }
 
-bool admit_resources(struct kubelet *k, const struct pod *p, const cJSON *pod, struct error **err)
+bool admit_resources(struct kubelet *k, struct pod *p, const cJSON *pod, struct error **err)
 {
     struct pod_resources held;
     int64_t pods;
     pods_used(k, p, &pods, &held);
-    cleanup_json cJSON *used_bytes = cJSON_CreateObject(), *all_bytes = cJSON_CreateObject();
-    if (admission_needs_bytes(pod))
-        count_bytes(k, p, used_bytes, all_bytes);
-    const struct node_amounts used = {pods, held.cpu_request_milli, held.memory_request, used_bytes};
-    const struct node_amounts all = {k->max_pods, k->allocatable_cpu_milli, k->allocatable_memory, all_bytes};
-    return admission_check_fit(pod, &used, &all, host_port_is_taken(k, p, pod), err);
+    cleanup_json cJSON *capacity = admission_needs_scalars(pod) ? scalar_capacity(k) : NULL;
+    cleanup_json cJSON *requested = capacity ? cJSON_CreateObject() : NULL;
+    bool is_port_taken = survey_other_pods(p, pod, requested);
+    const struct node_amounts used = {pods, held.cpu_request_milli, held.memory_request, requested};
+    const struct node_amounts all = {k->max_pods, k->allocatable_cpu_milli, k->allocatable_memory, capacity};
+    cleanup_shortages struct shortages shortages = admission_find_shortages(pod, &used, &all);
+    if (!check_devices(k, &shortages, err))
+        return false;
+    if (!shortages.count || !pod_is_critical(pod))
+        return admission_check_fit(&shortages, is_port_taken, err);
+    return admission_check_fit(&(struct shortages){0}, is_port_taken, err) && preemption_start(p, pod, &shortages, err);
 }
 
 bool admit_pod(const struct kubelet *k, const cJSON *pod, struct error **err)

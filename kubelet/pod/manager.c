@@ -278,7 +278,7 @@ void pods_used(struct kubelet *k, const struct pod *but, int64_t *pods, struct p
         if (list[i] == but)
             continue;
         pthread_mutex_lock(&list[i]->lock);
-        bool counts = list[i]->admitted && !list[i]->resources_released && !pod_is_terminal(list[i]->object->json);
+        bool counts = pod_holds_resources(list[i]);
         struct pod_resources r = {0};
         if (counts)
             pod_held_resources(list[i], given(list[i]), &r);

@@ -197,6 +197,12 @@ struct pod_container_state *pod_state(struct pod *p, const char *name)
     return NULL;
 }
 
+/* The scheduler has already given away what a pod had that has left the API. */
+bool pod_holds_resources(const struct pod *p)
+{
+    return p->admitted && !p->resources_released && !p->removed && !p->is_preempted && !pod_is_terminal(p->object->json);
+}
+
 const struct runtime_sandbox *pod_current_sandbox(const struct pod *p)
 {
     return p->sandboxes.count ? &p->sandboxes.items[0] : NULL;

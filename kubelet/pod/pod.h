@@ -99,6 +99,8 @@ struct pod {
     bool ended_by_kubelet; /* with end_phase: the DisruptionTarget condition, and end_grace seconds
                               to end */
     int64_t end_grace;
+    bool is_preempted;              /* for a critical pod */
+    int64_t preemption_deadline_ms; /* monotonic: of the wait for its own victims; the worker's */
     /* The node shuts down, and the pod is to run again after the boot. */
     int64_t suspend_deadline_ms; /* monotonic: for its containers to exit; 0: no shutdown */
     bool suspended;              /* they all have */
@@ -205,6 +207,8 @@ bool pod_evict(struct pod *p, const char *message,
 
 /* --- questions; with the lock held --- */
 struct pod_container_state *pod_state(struct pod *p, const char *name);
+/* Whether admission counts the pod's requests and host ports. */
+bool pod_holds_resources(const struct pod *p);
 const struct runtime_sandbox *pod_current_sandbox(const struct pod *p); /* newest; NULL if none */
 /* The newest instance of a container; in_sandbox NULL: of any. */
 struct runtime_container *pod_instance(struct pod *p, const char *name, const char *in_sandbox);

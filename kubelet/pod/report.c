@@ -166,7 +166,9 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
             .end_reason = p->end_reason,
             .end_message = p->end_message,
             .rejected = p->rejected,
-            .disrupted = p->ended_by_kubelet,
+            .disruption = !p->ended_by_kubelet ? NULL
+                          : p->is_preempted    ? "Pod was preempted by Kubelet to accommodate a critical pod."
+                                               : p->end_message,
             .recursive_read_only = runtime_handler_has_recursive_read_only(p->kubelet, sandbox ? sandbox->handler : NULL),
             .terminal = false,
             .now = time_now_seconds(),

@@ -11,6 +11,7 @@
 #include "kubelet/metrics.h"
 #include "kubelet/pod/orphans.h"
 #include "kubelet/pod/pod.h"
+#include "kubelet/pod/preemption.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/restart_all.h"
 #include <string.h>
@@ -130,6 +131,8 @@ void pod_sync(struct pod *p)
             pod_update_status(p, o);
             return; /* it comes back when its phase is known to the API; nothing of it runs here */
         }
+        if (preemption_is_pending(p))
+            return;
         check_deadline(p, o);
         restarting = pod_restart_all_if_due(p, o);
     }

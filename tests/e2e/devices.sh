@@ -62,8 +62,11 @@ on worker-1 touch $DATA/a.sick
 check_equal "an unhealthy device is not allocatable" "2 of 3" "$(eventually_output 15 "2 of 3" widgets)"
 pod second 'example.com/widget: 1' 'nodeName: worker-1'
 check "a pod gets neither it nor one that is taken" eventually 15 has_event second 'Requested: 1, Available: 0'
+pod greedy 'example.com/widget: 2' 'nodeName: worker-1'
+comes_to "one that asks for more than the other pods have left is rejected" '^UnexpectedAdmissionError .* Requested: 2, Available: 0, which is unexpected$' \
+    kn get pod greedy -o jsonpath='{.status.reason} {.status.message}'
 on worker-1 rm $DATA/a.sick
-check "it starts when the device has recovered" ready second
+check "the waiting pod starts when the device has recovered" ready second
 check_equal "with that device" a "$(widgets_of second)"
 health_is "its status says that the device is healthy" second Healthy
 on worker-1 touch $DATA/a.sick

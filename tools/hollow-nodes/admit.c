@@ -22,14 +22,16 @@ static bool check(const cJSON *pod, const cJSON *node, const struct node_amounts
     const struct node_amounts allocatable = {quantity_text_value(json_str(has, "pods")),
                                              quantity_text_milli(json_str(has, "cpu")),
                                              quantity_text_value(json_str(has, "memory")), has};
+    cleanup_shortages struct shortages shortages =
+        admission_find_shortages(pod, used, &allocatable);
     return admission_check_pod(pod, node, NULL, err) &&
-           admission_check_fit(pod, used, &allocatable, is_port_taken, err);
+           admission_check_fit(&shortages, is_port_taken, err);
 }
 
 static bool clearly_fits(const struct node *node, const cJSON *pod)
 {
     cleanup_object struct kube_object *object = node_object(node);
-    if (!object || pod_has_host_ports(pod) || admission_needs_bytes(pod))
+    if (!object || pod_has_host_ports(pod) || admission_needs_scalars(pod))
         return false;
     struct node_amounts used = {0};
     STRMAP_EACH (entry, &node->pods) {
@@ -47,10 +49,10 @@ static bool check_with_api(const struct node *node, const cJSON *pod, struct err
     cleanup_free char *pods_path = mem_printf(PODS_OF_NODE, node->name);
     cleanup_json cJSON *object = kube_get(client_admin(), node_path, NULL);
     cleanup_json cJSON *pods = kube_get(client_admin(), pods_path, NULL),
-                       *bytes = cJSON_CreateObject();
+                       *scalars = cJSON_CreateObject();
     if (!object || !pods)
         return false;
-    struct node_amounts used = {.bytes = bytes};
+    struct node_amounts used = {.scalars = scalars};
     bool is_port_taken = false;
     const cJSON *other;
     cJSON_ArrayForEach (other, json_get(pods, "items")) {
@@ -61,7 +63,7 @@ static bool check_with_api(const struct node *node, const cJSON *pod, struct err
         pod_effective_resources(other, &requests);
         add_requests(&used, &requests);
         cleanup_json cJSON *amounts = quota_pod_amounts(other, "requests");
-        quota_sum(bytes, amounts, NULL, false);
+        quota_sum(scalars, amounts, NULL, false);
         is_port_taken = is_port_taken || host_ports_conflict(pod, other);
     }
     check(pod, object, &used, is_port_taken, rejection);
