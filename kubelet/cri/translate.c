@@ -591,6 +591,8 @@ cri_resources *translate_resources(struct arena *a, const struct translate_node 
     }
     if (memory_limit > 0)
         r->memory_limit_in_bytes = memory_limit;
+    if (node->limits_swap && !node->cgroup_v2) /* it limits memory and swap together */
+        r->memory_swap_limit_in_bytes = r->memory_limit_in_bytes;
     set_hugepages(a, r, container);
     bool is_node_critical = pod_is_critical(pod) && !strcmp(json_str_or(pod, "spec.priorityClassName", ""), "system-node-critical");
     r->oom_score_adj = oom_score(pod_qos_class(pod), memory_for_oom_score(pod, container), node->memory, is_node_critical, node->oom_lowest);

@@ -40,7 +40,7 @@ struct translate_node {         /* what is the same for all pods */
     int oom_lowest;
     bool cgroup_v2;
     struct memory_qos memory_qos;
-    bool limits_swap;
+    bool limits_swap;     /* the kernel accounts for swap */
     int64_t swap;         /* bytes that Burstable pods may share if limits_swap is set */
     bool seccomp_default; /* the runtime's profile for containers that name none */
 };

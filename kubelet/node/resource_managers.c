@@ -88,18 +88,16 @@ static void reconcile_cpus(void *kubelet)
 
 static void apply_swap_behavior(struct kubelet *k, const char *behavior)
 {
-    if (!is_set(behavior))
-        return;
+    bool is_v2 = cgroups_v2(k->cgroups);
     cleanup_free char *pods = cgroups_all_pods(k->cgroups);
     cleanup_free char *dir = cgroups_dir(k->cgroups, "memory", pods);
-    cleanup_free char *limit = mem_printf("%s/memory.swap.max", dir ? dir : "");
-    if (access(limit, F_OK) != 0) {
-        log_warn("--swap-behavior has no effect: it needs cgroup v2 with swap accounting");
-        return;
-    }
+    cleanup_free char *limit = mem_printf(
+        "%s/%s", dir ? dir : "", is_v2 ? "memory.swap.max" : "memory.memsw.limit_in_bytes");
     struct sysinfo machine;
-    k->translate.limits_swap = true;
-    if (!strcmp(behavior, "LimitedSwap") && sysinfo(&machine) == 0)
+    k->translate.limits_swap = access(limit, F_OK) == 0;
+    if (is_set(behavior) && !(is_v2 && k->translate.limits_swap))
+        log_warn("--swap-behavior has no effect: it needs cgroup v2 with swap accounting");
+    else if (is_set(behavior) && same_text(behavior, "LimitedSwap") && sysinfo(&machine) == 0)
         k->translate.swap = (int64_t)machine.totalswap * machine.mem_unit;
 }
 

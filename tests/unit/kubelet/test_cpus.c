@@ -78,6 +78,19 @@ START_TEST(swap)
 }
 END_TEST
 
+START_TEST(no_swap_with_cgroup_v1)
+{
+    const char *text = "{\"resources\":{\"limits\":{\"memory\":\"1Gi\"}}}";
+    cleanup_json cJSON *container = json_parse(text, strlen(text), NULL);
+    cleanup_json cJSON *pod = cJSON_CreateObject();
+    cleanup_arena struct arena a = {0};
+    const struct translate_node node = {.memory = 8LL << 30, .limits_swap = _i};
+    ck_assert_int_eq(
+        translate_resources(&a, &node, pod, container, false)->memory_swap_limit_in_bytes,
+        _i ? 1 << 30 : 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("cpus");
@@ -85,6 +98,7 @@ int main(void)
     tcase_add_test(t, lists);
     tcase_add_test(t, choice);
     tcase_add_test(t, swap);
+    tcase_add_loop_test(t, no_swap_with_cgroup_v1, 0, 2);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

@@ -8,6 +8,7 @@
 import base64
 import collections
 import functools
+import glob
 import json
 import os
 import subprocess
@@ -97,12 +98,24 @@ class Runtime(grpc.GenericRpcHandler):
         self.channel.close()
 
 
+def describe_swap(resources):
+    """How swap is limited depends on the kernel and its cgroups, so only swap that a container may use is shown."""
+    together = resources.pop("memory_swap_limit_in_bytes", None)
+    if os.path.exists("/sys/fs/cgroup/memory/memory.memsw.limit_in_bytes"):
+        if together != resources.get("memory_limit_in_bytes"):
+            resources["swap"] = together or "unlimited"
+    elif glob.glob("/sys/fs/cgroup/*/memory.swap.max") and (limit := at(resources, "unified", {}).get("memory.swap.max")) != "0":
+        resources["swap"] = limit or "unlimited"
+    return resources
+
+
 def container_config(config):
     """Variables and mounts by their names, because Kubernetes' order is that of a map."""
     envs = {each["key"]: base64.b64decode(each.get("value", "")).decode(errors="replace") for each in config.get("envs", [])}
     mounts = {each["container_path"]: {**each, "container_path": None} for each in config.get("mounts", [])}
     security = at(config, "linux.security_context", {})
     security.update({key: " ".join(sorted(security[key])) for key in ("masked_paths", "readonly_paths") if key in security})
+    describe_swap(at(config, "linux.resources", {}))
     notes = config.get("annotations", {})
     notes.update({key: json.loads(text) for key, text in notes.items() if key.endswith((".ports", ".preStopHandler"))})
     if SESSION_ID.search(at(config, "image.user_specified_image", "")):
@@ -138,7 +151,7 @@ class Calls(Player):
                 has_hook = "io.kubernetes.container.preStopHandler" in at(entry, "config.annotations", {})
                 entry.setdefault("stopTimeout", "what preStop has left" if has_hook else int(request.get("timeout", 0)))
             elif call.name == "UpdateContainerResources":
-                entry["update"] = request.get("linux")
+                entry["update"] = describe_swap(request.get("linux", {}))
             elif call.name == "PullImage":
                 entry.update(image=request["image"], auth=request.get("auth"))
         waiting = [call for call in self.calls[:self.seen] if call.name == "PullImage" and not call.is_done and not self.is_working(call)]
