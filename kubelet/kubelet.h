@@ -42,7 +42,7 @@ struct kubelet {
     struct allocations *allocations;
     struct bundled_images *bundled_images; /* NULL: none */
     const char *sandbox_image;             /* NULL: not known */
-    int64_t allocatable_cpu_milli, allocatable_memory, allocatable_ephemeral;
+    int64_t allocatable_cpu_milli, allocatable_ephemeral;
     int64_t max_pods, pod_max_pids; /* pids: -1 for no limit */
     uint32_t ids_per_pod;           /* in a pod's user namespace */
     char *version;                  /* for probes: "1.36" */
@@ -62,6 +62,7 @@ struct kubelet {
     pthread_mutex_t lock;
     struct pod **pods;
     size_t pod_count;
+    _Atomic int64_t allocatable_memory; /* follows the number of huge pages */
     atomic_bool stopping;
     atomic_bool shutting_down; /* the node goes off: no pod starts, and it is not ready */
     atomic_uint listings;      /* counts the periodic listings that the runtime has answered */

@@ -15,6 +15,7 @@ static const struct {
     unsigned pressure;
 } signals[SIGNAL_COUNT] = {
     [SIGNAL_MEMORY] = {"memory.available", "memory", PRESSURE_MEMORY},
+    [SIGNAL_PODS_MEMORY] = {"allocatableMemory.available", "memory", PRESSURE_MEMORY},
     [SIGNAL_NODEFS] = {"nodefs.available", "ephemeral-storage", PRESSURE_DISK},
     [SIGNAL_NODEFS_INODES] = {"nodefs.inodesFree", "inodes", PRESSURE_DISK},
     [SIGNAL_IMAGEFS] = {"imagefs.available", "ephemeral-storage", PRESSURE_DISK},
@@ -42,7 +43,7 @@ unsigned eviction_pressure(enum eviction_signal s)
 static bool find_signal(const char *name, enum eviction_signal *out)
 {
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
-        if (strcmp(signals[i].name, name) == 0) {
+        if (i != SIGNAL_PODS_MEMORY && strcmp(signals[i].name, name) == 0) {
             *out = (enum eviction_signal)i;
             return true;
         }
@@ -159,6 +160,10 @@ bool thresholds_parse(const struct eviction_flags *f, struct thresholds *out, st
             error_setf(err, "grace period must be specified for the soft eviction threshold %s",
                        signals[out->items[i].signal].name);
             return false;
+        }
+        if (out->items[i].hard && out->items[i].signal == SIGNAL_MEMORY) { /* it also applies to the pods' cgroup */
+            out->items[out->count] = out->items[i];
+            out->items[out->count++].signal = SIGNAL_PODS_MEMORY;
         }
     }
     return true;

@@ -10,6 +10,7 @@
 /* In the order in which they are relieved: memory first. */
 enum eviction_signal {
     SIGNAL_MEMORY,
+    SIGNAL_PODS_MEMORY, /* what is left below the limit of the cgroup of all pods */
     SIGNAL_NODEFS,
     SIGNAL_NODEFS_INODES,
     SIGNAL_IMAGEFS,

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include "common/api/quantity.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -48,10 +49,11 @@ static uint64_t at_least_zero(uint64_t from, uint64_t less)
 static void read_v2(const char *dir, struct cgroup_usage *out)
 {
     cleanup_buf struct buf memory = {0};
-    if (read_number(dir, "memory.current", &out->memory) &&
-        read_text(dir, "memory.stat", &memory)) {
+    if (read_text(dir, "memory.stat", &memory)) {
         const char *text = buf_str(&memory);
         out->has_memory = true;
+        if (!read_number(dir, "memory.current", &out->memory)) /* the kernel's root has none */
+            out->memory = usage_stat_value(text, "anon") + usage_stat_value(text, "file");
         out->working_set = at_least_zero(out->memory, usage_stat_value(text, "inactive_file"));
         out->rss = usage_stat_value(text, "anon");
         out->page_faults = usage_stat_value(text, "pgfault");
@@ -168,9 +170,10 @@ void usage_of_machine(struct cgroup_usage *out)
         const char *text = buf_str(&memory);
         out->has_memory = true;
         out->memory_limit = meminfo_bytes(text, "MemTotal:");
-        out->memory = at_least_zero(out->memory_limit, meminfo_bytes(text, "MemFree:"));
-        out->working_set = at_least_zero(out->memory, meminfo_bytes(text, "Inactive(file):"));
         out->rss = meminfo_bytes(text, "AnonPages:");
+        out->memory = out->rss + meminfo_bytes(text, "Buffers:") + meminfo_bytes(text, "\nCached:") +
+                      meminfo_bytes(text, "SwapCached:");
+        out->working_set = at_least_zero(out->memory, meminfo_bytes(text, "Inactive(file):"));
         out->has_swap_limit = true;
         out->swap_limit = meminfo_bytes(text, "SwapTotal:");
         out->swap = at_least_zero(out->swap_limit, meminfo_bytes(text, "SwapFree:"));
@@ -199,18 +202,18 @@ bool usage_root_is_nested(const struct cgroups *g, const char *controller)
 void usage_of_node(const struct cgroups *g, struct cgroup_usage *out)
 {
     usage_of_machine(out);
-    bool own_cpu = usage_root_is_nested(g, "cpuacct"), own_memory = usage_root_is_nested(g, "memory");
-    struct cgroup_usage root = {0};
-    if (own_cpu || own_memory)
-        usage_of_cgroup(g, "", &root);
-    if (own_cpu && root.has_cpu) {
+    struct cgroup_usage root;
+    usage_of_cgroup(g, "", &root);
+    if (root.has_cpu && usage_root_is_nested(g, "cpuacct")) {
         out->time_us = root.time_us;
         out->cpu_ns = root.cpu_ns;
     }
-    if (own_memory && root.has_memory) {
+    if (root.has_memory) {
         out->memory = root.memory;
         out->working_set = root.working_set;
         out->rss = root.rss;
+    }
+    if (root.has_memory && usage_root_is_nested(g, "memory")) {
         out->page_faults = root.page_faults;
         out->major_page_faults = root.major_page_faults;
         out->swap = root.swap;
@@ -298,8 +301,9 @@ size_t usage_of_network(int pid, struct net_interface *out, size_t max)
                : 0;
 }
 
-void node_add_hugepages(cJSON *o)
+int64_t node_add_hugepages(cJSON *o)
 {
+    int64_t bytes = 0;
     DIR *d = opendir("/sys/kernel/mm/hugepages");
     for (struct dirent *e; d && (e = readdir(d));) {
         long kb;
@@ -310,19 +314,18 @@ void node_add_hugepages(cJSON *o)
         long long pages = 0;
         if (!f || fscanf(f, "%lld", &pages) != 1)
             pages = 0;
-        char name[64], text[64];
+        char name[64], text[QUANTITY_TEXT_MAX];
         if (kb >= 1024 * 1024)
             snprintf(name, sizeof(name), "hugepages-%ldGi", kb / 1024 / 1024);
         else if (kb >= 1024)
             snprintf(name, sizeof(name), "hugepages-%ldMi", kb / 1024);
         else
             snprintf(name, sizeof(name), "hugepages-%ldKi", kb);
-        if (pages)
-            snprintf(text, sizeof(text), "%lldKi", pages * kb);
-        else
-            strcpy(text, "0");
-        json_map_set_str(o, name, text);
+        const struct quantity size = {(__int128)pages * kb * 1024 * 1000000000, QUANTITY_BINARY_SI};
+        json_map_set_str(o, name, quantity_print(size, text));
+        bytes += pages * kb * 1024;
     }
     if (d)
         closedir(d);
+    return bytes;
 }

@@ -20,12 +20,13 @@ struct cgroup_usage {
 void usage_of_cpu(const struct cgroups *g, const char *path,
                   struct cgroup_usage *out); /* nothing else */
 void usage_of_cgroup(const struct cgroups *g, const char *path, struct cgroup_usage *out);
-/* The whole machine, from /proc: memory_limit is what it has. */
+/* The whole machine, from /proc: memory_limit is what it has. As in the kernel's root cgroup, the
+ * memory in use is that of processes and files, without the kernel's own and without huge pages. */
 void usage_of_machine(struct cgroup_usage *out);
 /* Is the root cgroup that we see of this controller a container's, and not the kernel's own? */
 bool usage_root_is_nested(const struct cgroups *g, const char *controller);
-/* The same as usage_of_machine(), except that a node in a container has its root cgroup's CPU and
- * memory in use. memory_limit stays the machine's, as the Node's capacity does. */
+/* The same as usage_of_machine(), but with the root cgroup's memory in use, and in a container also
+ * its CPU time. memory_limit stays the machine's, as the Node's capacity does. */
 void usage_of_node(const struct cgroups *g, struct cgroup_usage *out);
 /* "name value" lines: the value of one name, 0 if absent. */
 uint64_t usage_stat_value(const char *text, const char *name);
@@ -51,5 +52,5 @@ size_t usage_parse_net_dev(const char *text, struct net_interface *out, size_t m
 /* Those that run and how many there may be. */
 void usage_of_pids(int64_t *running, int64_t *max);
 
-/* "hugepages-2Mi": what is set aside, into a map of quantities. */
-void node_add_hugepages(cJSON *list);
+/* "hugepages-2Mi": what is set aside, into a map of quantities. Returns the sum in bytes. */
+int64_t node_add_hugepages(cJSON *list);

@@ -10,6 +10,7 @@
 #include "common/api/quantity.h"
 #include "common/base/timefmt.h"
 #include "common/base/saturate.h"
+#include "common/pod/admission.h"
 #include "kubelet/garbage/garbage.h"
 #include "kubelet/node/node.h"
 #include "kubelet/pod/pod.h"
@@ -26,12 +27,17 @@ static struct { /* of the one that runs; touched by its job alone */
     int64_t measuring_since_ms; /* an eviction waits for pods' disk usage; 0: none does */
 } eviction;
 
+static bool is_memory(enum eviction_signal s)
+{
+    return eviction_pressure(s) == PRESSURE_MEMORY;
+}
+
 /* --- words --- */
 
 char *eviction_amount(enum eviction_signal s, int64_t value)
 {
     char text[QUANTITY_TEXT_MAX];
-    bool bytes = s == SIGNAL_MEMORY || s == SIGNAL_NODEFS || s == SIGNAL_IMAGEFS;
+    bool bytes = is_memory(s) || s == SIGNAL_NODEFS || s == SIGNAL_IMAGEFS;
     /* As Kubernetes: Ki where it is known to that degree. */
     struct quantity q = {(__int128)value * 1000000000,
                          bytes ? QUANTITY_BINARY_SI : QUANTITY_DECIMAL_SI};
@@ -40,32 +46,22 @@ char *eviction_amount(enum eviction_signal s, int64_t value)
 
 /* --- looking --- */
 
-/* With memory reserved for the system, the pods reach the limit of their cgroup before the machine
- * runs out. Kubernetes calls this signal allocatableMemory.available. */
-static void observe_pods_memory(struct kubelet *k, uint64_t limit, struct observation *memory)
+static struct observation observe_memory(uint64_t limit, const struct cgroup_usage *u)
 {
-    if (!k->cgroups || !memory->known)
-        return;
-    cleanup_free char *all_pods = cgroups_all_pods(k->cgroups);
-    struct cgroup_usage u;
-    usage_of_cgroup(k->cgroups, all_pods, &u);
-    limit = limit ? limit : u.memory_limit;
-    if (!u.has_memory || !limit || limit >= (uint64_t)memory->capacity)
-        return;
-    int64_t available = (int64_t)limit - (int64_t)u.working_set;
-    if (available < memory->available)
-        memory->available = available > 0 ? available : 0;
+    int64_t available = (int64_t)limit - (int64_t)u->working_set;
+    return (struct observation){u->has_memory && limit, available > 0 ? available : 0, (int64_t)limit};
 }
 
 void eviction_observe(struct kubelet *k, uint64_t pods_limit, struct observation out[SIGNAL_COUNT])
 {
     memset(out, 0, SIGNAL_COUNT * sizeof(*out));
-    struct cgroup_usage u;
-    usage_of_machine(&u); /* a node in a container runs out of memory when the machine does */
-    if (u.has_memory)
-        out[SIGNAL_MEMORY] = (struct observation){true, (int64_t)(u.memory_limit - u.working_set),
-                                                  (int64_t)u.memory_limit};
-    observe_pods_memory(k, pods_limit, &out[SIGNAL_MEMORY]);
+    struct cgroup_usage node, pods;
+    usage_of_node(k->cgroups, &node);
+    out[SIGNAL_MEMORY] = observe_memory(node.memory_limit, &node);
+    /* With memory reserved for the system, the pods reach the limit of their cgroup before the node runs out. */
+    cleanup_free char *all_pods = cgroups_all_pods(k->cgroups);
+    usage_of_cgroup(k->cgroups, all_pods, &pods);
+    out[SIGNAL_PODS_MEMORY] = observe_memory(pods_limit ? pods_limit : pods.memory_limit, &pods);
     const char *paths[] = {k->root_dir, k->image_dir};
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
         struct fs_usage fs;
@@ -84,22 +80,11 @@ void eviction_observe(struct kubelet *k, uint64_t pods_limit, struct observation
 
 /* --- ending a pod --- */
 
-static int64_t request_of(const cJSON *pod, const char *resource)
-{
-    int64_t sum = 0;
-    const cJSON *c;
-    cJSON_ArrayForEach(c, json_path(pod, "spec.containers"))
-    {
-        int64_t v = container_resource(c, false, resource);
-        sum = saturating_add(sum, v > 0 ? v : 0);
-    }
-    return sum;
-}
-
 static uint64_t container_use(const struct container_stats *c, enum eviction_signal s)
 {
     switch (s) {
     case SIGNAL_MEMORY:
+    case SIGNAL_PODS_MEMORY:
         return c->m.usage.working_set;
     case SIGNAL_PIDS:
         return c->m.usage.pids;
@@ -116,10 +101,12 @@ static uint64_t pod_use(const struct pod_stats *p, enum eviction_signal s)
     uint64_t sum = s == SIGNAL_NODEFS ? p->file_bytes : 0;
     if (s == SIGNAL_PIDS)
         return p->m.usage.pids;
+    if (is_memory(s)) /* with the sandbox, and volumes in memory that exited containers have filled */
+        return p->m.usage.working_set;
     for (size_t i = 0; i < p->container_count; i++)
         sum += container_use(&p->containers[i], s);
     bool inodes = s == SIGNAL_NODEFS_INODES || s == SIGNAL_IMAGEFS_INODES;
-    for (size_t i = 0; s != SIGNAL_MEMORY && i < p->volume_count; i++)
+    for (size_t i = 0; i < p->volume_count; i++)
         if (p->volumes[i].ephemeral)
             sum += inodes ? p->volumes[i].inodes_used : p->volumes[i].used;
     return sum;
@@ -174,7 +161,7 @@ static bool evict_one_pod(struct kubelet *k, const struct threshold *t, const st
                           int64_t measuring_since_ms)
 {
     cleanup_stats struct node_stats s = {0};
-    stats_collect(k, t->signal == SIGNAL_MEMORY || t->signal == SIGNAL_PIDS ? 0 : STATS_DISK, &s);
+    stats_collect(k, is_memory(t->signal) || t->signal == SIGNAL_PIDS ? 0 : STATS_DISK, &s);
     if (waits_for_usage(&s, measuring_since_ms))
         return true;
     cleanup_free struct candidate *candidates = mem_alloc((s.count + 1) * sizeof(*candidates));
@@ -184,7 +171,7 @@ static bool evict_one_pod(struct kubelet *k, const struct threshold *t, const st
         if (may_end(p))
             candidates[count++] =
                 (struct candidate){p->is_partial ? INT64_MAX : (int64_t)pod_use(p, t->signal),
-                                   request_of(p->object->json, eviction_resource(t->signal)),
+                                   admission_request(p->object->json, eviction_resource(t->signal)),
                                    json_int(p->object->json, "spec.priority", 0), i};
     }
     eviction_rank(candidates, count, t->signal != SIGNAL_PIDS);

@@ -6,6 +6,7 @@
 #include "common/program/component.h"
 #include "common/api/conditions.h"
 #include "common/api/node_nat.h"
+#include "common/api/quantity.h"
 #include "common/json/json.h"
 #include "common/client/kube_client.h"
 #include "common/base/log.h"
@@ -260,6 +261,8 @@ static cJSON *status_now(struct node_agent *a, const cJSON *old)
     node_set_facts(status, &a->facts, &a->config);
     if (k->device_plugins)
         device_plugins_report(k->device_plugins, status);
+    node_set_extended_resources(status, old);
+    k->allocatable_memory = quantity_text_value(json_str(status, "allocatable.memory"));
     set_addresses(a, old, status);
     json_set_int(status, "daemonEndpoints.kubeletEndpoint.Port", a->config.port);
     json_set_bool(status, "features.supplementalGroupsPolicy", atomic_load(&k->strict_groups));

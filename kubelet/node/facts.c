@@ -1,10 +1,11 @@
 /* The machine as the Node's status describes it: capacity, allocatable and nodeInfo. Allocatable is
- * capacity less the system and kube reservations and the hard eviction thresholds. The memory limit
- * of kubepods subtracts only the reservations, so it lies above allocatable. */
+ * capacity less the system and kube reservations, the hard eviction thresholds and huge pages.
+ * The memory limit of kubepods subtracts only the reservations, so it lies above allocatable. */
 #include "common/program/component.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/quantity.h"
+#include "common/pod/admission.h"
 #include "common/program/features.h"
 #include "kubelet/cgroup/usage.h"
 #include "kubelet/node/node.h"
@@ -88,13 +89,13 @@ bool node_read_facts(const struct node_config *c, const char *root_dir, int64_t 
 
 static void set_quantity(cJSON *o, const char *name, int64_t value, bool milli, bool ki)
 {
-    char text[64];
+    char text[QUANTITY_TEXT_MAX];
     if (milli && value % 1000)
         snprintf(text, sizeof(text), "%lldm", (long long)value);
     else if (milli)
         snprintf(text, sizeof(text), "%lld", (long long)value / 1000);
-    else if (ki && value % 1024 == 0)
-        snprintf(text, sizeof(text), "%lldKi", (long long)value / 1024);
+    else if (ki) /* in the canonical form, because it is compared with the API's */
+        quantity_print((struct quantity){(__int128)value * 1000000000, QUANTITY_BINARY_SI}, text);
     else
         snprintf(text, sizeof(text), "%lld", (long long)value);
     json_map_set_str(o, name, text);
@@ -128,6 +129,18 @@ static char *os_image(void)
     return mem_strdup("Linux");
 }
 
+void node_set_extended_resources(cJSON *status, const cJSON *old)
+{
+    cJSON *allocatable = json_ensure_object(status, "allocatable");
+    const cJSON *amount;
+    cJSON_ArrayForEach (amount, json_get(old, "capacity"))
+        if (!json_get(allocatable, amount->string))
+            json_map_set(allocatable, amount->string, json_dup(amount));
+    cJSON_ArrayForEach (amount, json_get(old, "allocatable"))
+        if (!json_get(allocatable, amount->string) && admission_is_extended(amount->string))
+            json_map_set(allocatable, amount->string, cJSON_CreateNull());
+}
+
 void node_set_facts(cJSON *status, const struct node_facts *f, const struct node_config *c)
 {
     cJSON *capacity = json_ensure_object(status, "capacity"), *allocatable = json_ensure_object(status, "allocatable");
@@ -138,8 +151,8 @@ void node_set_facts(cJSON *status, const struct node_facts *f, const struct node
     set_quantity(capacity, "pods", f->pods, false, false);
     set_quantity(allocatable, "cpu", f->allocatable_cpu_milli, true, false);
     set_quantity(allocatable, "ephemeral-storage", f->allocatable_ephemeral, false, false);
-    node_add_hugepages(allocatable);
-    set_quantity(allocatable, "memory", f->allocatable_memory, false, true);
+    int64_t memory_left = f->allocatable_memory - node_add_hugepages(allocatable);
+    set_quantity(allocatable, "memory", memory_left > 0 ? memory_left : 0, false, true);
     set_quantity(allocatable, "pods", f->pods, false, false);
 
     struct utsname u;

@@ -32,7 +32,8 @@ struct node_config {
 /* --- facts (facts.c) --- */
 struct node_facts {
     int64_t cpu_milli, memory, ephemeral, pods; /* capacity */
-    int64_t allocatable_cpu_milli, allocatable_memory, allocatable_ephemeral;
+    int64_t allocatable_cpu_milli, allocatable_ephemeral;
+    int64_t allocatable_memory; /* with the huge pages, whose number can change at any time */
     int64_t pods_memory; /* the limit of all pods together: without what eviction keeps free */
 };
 /* False with a message for a reservation that makes no sense. */
@@ -40,6 +41,9 @@ bool node_read_facts(const struct node_config *c, const char *root_dir, int64_t 
                      struct node_facts *out, struct error **err);
 /* Sets capacity, allocatable and nodeInfo in a NodeStatus. */
 void node_set_facts(cJSON *status, const struct node_facts *f, const struct node_config *c);
+/* Makes allocatable what others have added to the capacity in the API's status `old`, and withdraws
+ * the extended resources that they have removed from it. */
+void node_set_extended_resources(cJSON *status, const cJSON *old);
 struct node_pressure {
     bool memory, disk, pid;
 };

@@ -60,7 +60,7 @@ kn delete pod writes fills hosts last-words --wait=false >/dev/null
 
 # --- memory: thresholds around what is free now, so that nothing needs to be used up
 meminfo() { on $HOST awk -v n="$1:" '$1 == n {print $2}' /proc/meminfo; }
-free_kib() { echo $(($(meminfo MemFree) + $(meminfo 'Inactive(file)'))); }
+free_kib() { k get --raw "/api/v1/nodes/$HOST/proxy/stats/summary" | jq '.node.memory.availableBytes / 1024 | floor'; }
 pod greedy 'command: [sh, -c, "dd if=/dev/zero of=/m/use bs=1M count=20; exec sleep 1000"]
     volumeMounts: [{name: m, mountPath: /m}]
     resources: {requests: {cpu: 10m, memory: 8Mi}}' 'volumes: [{name: m, emptyDir: {medium: Memory}}]' >/dev/null

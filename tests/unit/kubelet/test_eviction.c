@@ -23,7 +23,8 @@ START_TEST(test_parse)
                                "memory.available<1Gi", "memory.available=1m30s",
                                "nodefs.available=1Gi"};
     ck_assert_msg(thresholds_parse(&f, &t, &err), "%s", error_message(err));
-    ck_assert_uint_eq(t.count, 3);
+    ck_assert_uint_eq(t.count, 4); /* only the hard threshold applies to the pods' cgroup */
+    ck_assert_int_eq(thresholds_hard_reserve(&t, SIGNAL_PODS_MEMORY, 0), 100 * MI);
     ck_assert(t.items[0].hard && !t.items[2].hard);
     ck_assert_int_eq(t.items[2].grace_ms, 90000);
     ck_assert_int_eq(t.items[1].reclaim, 1024 * MI);

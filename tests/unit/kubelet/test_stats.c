@@ -116,7 +116,7 @@ START_TEST(test_node_v1)
     put("cpu,cpuacct/release_agent", "");
     check_node(false, true);
     put("memory/release_agent", "");
-    check_node(false, false);
+    check_node(false, true);
 }
 END_TEST
 
@@ -124,10 +124,11 @@ START_TEST(test_node_v2)
 {
     put("cgroup.controllers", "cpu\n");
     put("cpu.stat", "usage_usec 2\n");
-    put("memory.stat", "inactive_file 1000\n");
-    check_node(false, false);
+    check_node(false, false); /* an old kernel */
+    put("memory.stat", "anon 2000\nfile 3000\nslab 70000\ninactive_file 1000\n");
+    check_node(false, true);
     put("cgroup.type", "domain\n");
-    check_node(true, false); /* a container without the memory controller */
+    put("memory.stat", "anon 1\ninactive_file 1000\n");
     put("memory.current", "5000\n");
     put("memory.max", "8000\n");
     check_node(true, true);

@@ -6,6 +6,7 @@ import subprocess
 import grpc
 
 from api import at
+from cluster import wait_for
 from session import Player
 
 from .lag import Lag
@@ -85,6 +86,12 @@ class Containers(Player):
         """{on-node: SCRIPT}: its output is compared. $CGROUP is the kubelet's cgroup root."""
         command = self.cluster.on_node("env", f"CGROUP={self.cluster.cgroup}", "sh", "-c", step["on-node"])
         return one_line(subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False).stdout)
+
+    def step_capacity(self, step):
+        """{capacity: {RESOURCE: AMOUNT}}: adds extended resources to the Node, and waits until the kubelet has made them allocatable."""
+        path = "/api/v1/nodes/node"
+        self.api.must("PATCH", f"{path}/status", {"status": {"capacity": step["capacity"]}})
+        wait_for("allocatable", lambda: step["capacity"].items() <= self.api.must("GET", path)["status"]["allocatable"].items())
 
     def step_static(self, step):
         """{static: NAME, spec: SPEC, metadata: ...}: writes the manifest of the static pod NAME-node, or removes it if there is no spec."""
