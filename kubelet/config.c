@@ -69,6 +69,7 @@ static const struct config_field fields[] = {
     {"port", "port", CONFIG_INT32, false},
     {"preloadedImagesVerificationAllowlist", "preloaded-images-verification-allowlist", CONFIG_LIST,
      false},
+    {"protectKernelDefaults", "protect-kernel-defaults", CONFIG_BOOL, true},
     {"providerID", "provider-id", CONFIG_TEXT, false},
     {"readOnlyPort", "read-only-port", CONFIG_INT32, false},
     {"registerNode", "register-node", CONFIG_BOOL, true},
@@ -97,8 +98,7 @@ static const struct config_field fields[] = {
     {0},
 };
 
-/* The kubelet changes no kernel settings, as protectKernelDefaults asks, and
- * streamingConnectionIdleTimeout has no effect in Kubernetes either. */
+/* streamingConnectionIdleTimeout has no effect in Kubernetes either. */
 static const char harmless[] =
     " apiVersion kind authorization.mode authorization.webhook.cacheUnauthorizedTTL "
     "configMapAndSecretChangeDetectionStrategy"
@@ -113,7 +113,6 @@ static const char harmless[] =
     " kubeReservedCgroup kubeletCgroups localStorageCapacityIsolation logging"
     " makeIPTablesUtilChains maxOpenFiles memoryManagerPolicy"
     " oomScoreAdj podCIDR"
-    " protectKernelDefaults"
     " registryBurst registryPullQPS reservedMemory"
     " runOnce"
     " showHiddenMetricsForVersion singleProcessOOMKill"

@@ -5,6 +5,7 @@
 #include "common/component/component_main.h"
 #include "common/component/component_server.h"
 #include "common/http/httpd.h"
+#include "common/api/quantity.h"
 #include "common/json/json.h"
 #include "common/client/kube_client.h"
 #include "common/base/log.h"
@@ -88,7 +89,7 @@ static struct {
     char *config_dir, *memory_throttling, *memory_reservation;
     bool serialize_pulls, node_logs, node_log_queries, debugging_handlers;
     char *preview;
-    bool try_pod, fail_cgroup_v1, fail_swap_on, merge_thresholds;
+    bool try_pod, fail_cgroup_v1, fail_swap_on, protect_kernel_defaults, merge_thresholds;
     int64_t max_restart_delay_ms;
     struct pull_policy pull_policy;
 } flags;
@@ -151,6 +152,8 @@ static const struct flag flag_table[] = {
      "Cgroup driver to use if the runtime does not report one: cgroupfs or systemd"},
     {"fail-cgroupv1", FLAG_BOOL, &flags.fail_cgroup_v1, "Refuse to start on a machine with cgroup v1"},
     {"fail-swap-on", FLAG_BOOL, &flags.fail_swap_on, "Refuse to start on a machine that uses swap"},
+    {"protect-kernel-defaults", FLAG_BOOL, &flags.protect_kernel_defaults,
+     "Refuse to start unless the kernel has the settings that Kubernetes expects"},
     {"max-container-restart-period", FLAG_DURATION_MS, &flags.max_restart_delay_ms,
      "Longest back-off between restarts of a container, from 1s to the default of 5m"},
     {"pod-infra-container-image", FLAG_STRING, &flags.pause_image,
@@ -182,7 +185,7 @@ static const struct flag flag_table[] = {
     {"cpu-manager-policy", FLAG_STRING, &flags.managers.cpu_policy,
      "none, or static to give CPUs of their own to containers of Guaranteed pods that request whole CPUs"},
     {"swap-behavior", FLAG_STRING, &flags.managers.swap_behavior,
-     "NoSwap, or LimitedSwap to share the swap space among Burstable pods; by default the runtime decides"},
+     "NoSwap, which is the default, or LimitedSwap to share the swap space among Burstable pods"},
     {"memory-throttling-factor", FLAG_STRING, &flags.memory_throttling,
      "Throttle containers at this fraction of the way from their memory request to their limit, such as 0.9"},
     {"memory-reservation-policy", FLAG_STRING, &flags.memory_reservation,
@@ -284,7 +287,7 @@ static const struct flag flag_table[] = {
     {"enable-controller-attach-detach,make-iptables-util-chains,"
      "cgroups-per-qos,cpu-cfs-quota,enable-load-reader,exit-on-lock-contention,"
      "experimental-allocatable-ignore-eviction,kernel-memcg-notification,"
-     "local-storage-capacity-isolation,log-cadvisor-usage,protect-kernel-defaults,runonce,storage-driver-secure",
+     "local-storage-capacity-isolation,log-cadvisor-usage,runonce,storage-driver-secure",
      FLAG_HARMLESS_BOOL, NULL, NULL},
     {"authorization-mode,"
      "authorization-webhook-cache-unauthorized-ttl,"
@@ -519,7 +522,8 @@ static bool check_flags(struct error **err)
     if (!thresholds_parse(&flags.eviction, &flags.evict.thresholds, err) ||
         !protection_check_reserved("--system-reserved", flags.system_reserved, &flags.reserved_pids, err) ||
         !protection_check_reserved("--kube-reserved", flags.kube_reserved, &flags.reserved_pids, err) ||
-        (flags.fail_swap_on && !protection_refuse_swap("/proc/swaps", err)))
+        (flags.fail_swap_on && !protection_refuse_swap("/proc/swaps", err)) ||
+        (flags.protect_kernel_defaults && !protection_check_kernel(err)))
         return false;
     if (!flags.cert_dir || !*flags.cert_dir) {
         free(flags.cert_dir);
@@ -576,7 +580,9 @@ static bool setup_node(struct kubelet *k, struct node_config *config, struct nod
     if (!node_read_facts(config, k->root_dir, flags.max_pods, facts, err))
         return false;
     k->allocatable_cpu_milli = facts->allocatable_cpu_milli;
-    k->allocatable_memory = facts->allocatable_memory;
+    cleanup_json cJSON *status = cJSON_CreateObject();
+    node_set_facts(status, facts, config);
+    k->allocatable_memory = quantity_text_value(json_str(status, "allocatable.memory"));
     k->allocatable_ephemeral = facts->allocatable_ephemeral;
     k->cgroups = cgroups_new("/sys/fs/cgroup", flags.cgroup_root);
     choose_cgroup_driver(k);

@@ -4,6 +4,7 @@
 #include "common/base/saturate.h"
 #include "common/base/text.h"
 #include "common/json/json.h"
+#include "common/linux/kernel_tunables.h"
 
 void protection_merge_thresholds(char **thresholds)
 {
@@ -29,6 +30,14 @@ bool protection_refuse_swap(const char *path, struct error **err)
     if (text_is_blank(strchrnul(buf_str(&table), '\n')))
         return true;
     error_setf(err, "swap is on, which failSwapOn forbids; turn swap off, or set it to false");
+    return false;
+}
+
+bool protection_check_kernel(struct error **err)
+{
+    if (kernel_tunables_check(err))
+        return true;
+    error_wrap(err, "set these values with sysctl, or turn protectKernelDefaults off");
     return false;
 }
 

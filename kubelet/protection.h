@@ -13,6 +13,8 @@
 void protection_merge_thresholds(char **thresholds);
 /* For --fail-swap-on. `path` is that of /proc/swaps. */
 bool protection_refuse_swap(const char *path, struct error **err);
+/* For --protect-kernel-defaults. */
+bool protection_check_kernel(struct error **err);
 /* Checks the names in the value of a flag such as --kube-reserved, which may be NULL. Adds the
  * process IDs that it reserves to *pids. */
 bool protection_check_reserved(const char *flag, const char *list, int64_t *pids,

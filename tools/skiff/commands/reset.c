@@ -11,6 +11,7 @@
 #include "tools/skiff/machine/programs.h"
 #include "tools/skiff/node/cleanup.h"
 #include "tools/skiff/node/inventory.h"
+#include "tools/skiff/node/kernel_settings.h"
 #include "tools/skiff/node/services.h"
 #include "tools/skiff/cluster/store_data.h"
 
@@ -155,8 +156,10 @@ bool reset_machine(const struct invocation *invocation, struct machine *machine,
     bool is_dry_run = invocation_has(invocation, "dry-run");
     if (!steps_run(STEPS(&step_remove_services, &step_remove_pods), machine, invocation, err))
         return false;
-    if (!is_dry_run)
+    if (!is_dry_run) {
+        kernel_settings_restore();
         store_data_return_to_root(machine);
+    }
     if (is_dry_run && machine_uses_systemd(machine))
         print_service_files();
     if (invocation_has(invocation, "keep-data")) {

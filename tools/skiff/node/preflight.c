@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/linux/kernel_tunables.h"
 #include "tools/skiff/base/console.h"
 #include "tools/skiff/base/files.h"
 #include "tools/skiff/base/network.h"
@@ -18,6 +19,7 @@
 #include "tools/skiff/node/floating_checks.h"
 #include "tools/skiff/node/inventory.h"
 #include "tools/skiff/node/kernel.h"
+#include "tools/skiff/node/kernel_settings.h"
 #include "tools/skiff/node/runtime.h"
 
 struct findings {
@@ -187,6 +189,15 @@ static void check_kernel_options(struct findings *findings)
         console_warn("[Modules] %s", limits);
 }
 
+static void check_kernel_settings(struct findings *findings)
+{
+    cleanup_error struct error *err = NULL;
+    if (kernel_settings_are_protected(findings->machine) && !kernel_tunables_check(&err))
+        report(findings, "KernelSettings",
+               "%s. Set these values with sysctl, or turn the kubelet's protectKernelDefaults off.",
+               error_message(err));
+}
+
 static void check_runtime(struct findings *findings)
 {
     cleanup_error struct error *err = NULL;
@@ -261,6 +272,7 @@ bool preflight_run(const struct machine *machine, struct error **err)
     if (machine_runs_pods(machine)) {
         check_containerd_root(&findings);
         check_cgroups(&findings);
+        check_kernel_settings(&findings);
         check_runtime(&findings);
     }
     if (!machine_is_set_up()) {
