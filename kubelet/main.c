@@ -816,9 +816,6 @@ static bool run_kubelet(struct error **err)
     k.volumes = (struct volume_node){k.root_dir, &k.api, k.objects, local_volumes_changed, &k, &k.cri, NULL, false};
     k.dra_drivers = dra_drivers_new(&k.api, k.node_name, dra_drivers_changed, &k);
     k.claims = dra_claims_new(k.root_dir, &k.api, k.dra_drivers);
-    k.volumes.csi = csi_new(
-        &(struct csi_options){k.root_dir, k.node_name, &k.api, k.objects, local_volumes_changed, &k, k.dra_drivers,
-                              csi_driver_registered});
     struct rpc_client *runtime = rpc_client_new(flags.runtime);
     k.cri = cri_over_rpc(runtime, flags.runtime_timeout_ms);
     if (!rpc_client_start_thread(runtime, err))
@@ -854,6 +851,9 @@ static bool run_kubelet(struct error **err)
     if (!setup_node(&k, &node, &facts, err) || !resource_managers_start(&k, &flags.managers, &facts, err) ||
         !pod_resources_serve(&k, err))
         return false;
+    k.volumes.csi = csi_new(
+        &(struct csi_options){k.root_dir, k.node_name, &k.api, k.objects, local_volumes_changed, &k, k.dra_drivers,
+                              csi_driver_registered, k.device_plugins});
     uint64_t image_bytes;
     cri_image_fs(&k.cri, &image_bytes, &k.image_dir, NULL);
     volume_stats_start(&k, flags.volume_stats_ms);

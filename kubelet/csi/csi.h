@@ -19,6 +19,7 @@ struct csi_options {
     void *userdata;
     struct dra_drivers *dra_drivers;           /* they register in the same folder */
     void (*driver_registered)(void *userdata); /* pods may be waiting for it; may be NULL */
+    struct device_plugins *device_plugins;     /* they may register there too */
 };
 struct csi *csi_new(const struct csi_options *o); /* strings and api must outlive it */
 /* Follows the folder of registrations on a thread of its own; makes the CSINode. */

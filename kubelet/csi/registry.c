@@ -1,12 +1,11 @@
 /* Registers the plug-ins whose sockets appear in plugins_registry, and publishes the CSI drivers in
- * the CSINode and the Node's topology labels; DRA plug-ins go to dra/drivers.c. One thread watches
- * the directory. Drivers are reference-counted, as one may leave while it is being called. */
+ * the CSINode and the Node's topology labels; DRA and device plugins are passed on. One thread
+ * watches the directory. Drivers are reference-counted, as one may leave while it is being called. */
 #include "common/json/json.h"
 #include "common/client/kube_client.h"
 #include "common/base/backoff.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
-#include "common/base/strmap.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "common/program/features.h"
@@ -16,14 +15,14 @@
 #include "kubelet/files/atomic.h"
 #include "common/cri-client/rpc_message.h"
 #include "kubelet/dra/drivers.h"
-#include <dirent.h>
+#include "kubelet/devices/plugins.h"
+#include "kubelet/files/plugin_sockets.h"
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/inotify.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 struct csi {
@@ -327,6 +326,8 @@ static bool add_driver(struct csi *c, const Pluginregistration__PluginInfo *info
 {
     if (strcmp(info->type, "DRAPlugin") == 0)
         return dra_drivers_register(c->o.dra_drivers, info, socket, err);
+    if (strcmp(info->type, "DevicePlugin") == 0)
+        return device_plugins_register(c->o.device_plugins, info, socket, err);
     if (strcmp(info->type, "CSIPlugin") != 0) {
         error_setf(err, "plugin type %s is not supported", info->type);
         return false;
@@ -391,7 +392,7 @@ static bool register_socket(struct csi *c, const char *socket)
 
 static bool known_socket(struct csi *c, const char *socket)
 {
-    bool found = dra_drivers_have_socket(c->o.dra_drivers, socket);
+    bool found = dra_drivers_have_socket(c->o.dra_drivers, socket) || device_plugins_have_socket(c->o.device_plugins, socket);
     pthread_mutex_lock(&c->lock);
     for (size_t i = 0; i < c->count; i++)
         found = found || strcmp(c->drivers[i]->socket, socket) == 0;
@@ -399,9 +400,9 @@ static bool known_socket(struct csi *c, const char *socket)
     return found;
 }
 
-/* Follows the sockets that came or went. `created` has the names of those that are new, even if the
- * name is known; each is removed when it has registered. Returns false if any could not register. */
-static bool scan(struct csi *c, struct strmap *created)
+/* Follows the sockets that came, went or were replaced. *registered has the stamps of those that have
+ * registered. Returns false if any could not. */
+static bool scan(struct csi *c, int notify_fd, cJSON **registered)
 {
     bool ok = true;
     pthread_mutex_lock(&c->lock);
@@ -417,21 +418,16 @@ static bool scan(struct csi *c, struct strmap *created)
         c->node_due = true;
     }
     pthread_mutex_unlock(&c->lock);
-    DIR *dir = opendir(c->registry);
-    for (struct dirent *e; dir && (e = readdir(dir));) {
-        cleanup_free char *path = mem_printf("%s/%s", c->registry, e->d_name);
-        struct stat st;
-        if (e->d_name[0] == '.' || stat(path, &st) != 0 || !S_ISSOCK(st.st_mode))
-            continue;
-        if ((known_socket(c, path) && !strmap_has(created, e->d_name)) || register_socket(c, path))
-            strmap_remove(created, e->d_name);
+    device_plugins_drop_absent(c->o.device_plugins);
+    cleanup_json cJSON *sockets = plugin_sockets_find(c->registry, notify_fd), *before = *registered;
+    *registered = cJSON_CreateObject();
+    const cJSON *socket;
+    cJSON_ArrayForEach (socket, sockets) {
+        if ((known_socket(c, socket->string) && json_equal(json_get(before, socket->string), socket)) || register_socket(c, socket->string))
+            json_map_set(*registered, socket->string, json_dup(socket));
         else
             ok = false;
     }
-    if (dir)
-        closedir(dir);
-    if (ok)
-        strmap_clear(created, NULL);
     return ok;
 }
 
@@ -440,11 +436,8 @@ static void *watch_plugin_registry(void *arg)
     struct csi *c = arg;
     enum { RETRY_MS = 2000, CALM_MS = 60000 };
     cleanup_close int notify_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
-    if (notify_fd >= 0)
-        inotify_add_watch(notify_fd, c->registry,
-                          IN_CREATE | IN_MOVED_TO | IN_DELETE | IN_MOVED_FROM);
-    cleanup_strmap struct strmap created = {0};
-    int failures = !scan(c, &created); /* a plugin may create its socket before it can answer */
+    cleanup_json cJSON *registered = NULL;
+    int failures = !scan(c, notify_fd, &registered); /* a plugin may create its socket before it can answer */
     c->node_due = true;
     for (int64_t scanned_ms = time_monotonic_ms();;) {
         cleanup_error struct error *failure = NULL;
@@ -464,15 +457,10 @@ static void *watch_plugin_registry(void *arg)
         if (n == 0 && !c->node_due && !failures && time_monotonic_ms() - scanned_ms < CALM_MS)
             continue; /* only drivers were due */
         scanned_ms = time_monotonic_ms();
-        char events[4096] __attribute__((aligned(__alignof__(struct inotify_event))));
-        for (ssize_t len; notify_fd >= 0 && (len = read(notify_fd, events, sizeof(events))) > 0;)
-            for (char *p = events; p < events + len;) {
-                const struct inotify_event *e = (const void *)p;
-                if (e->mask & (IN_CREATE | IN_MOVED_TO) && e->len)
-                    strmap_add(&created, e->name);
-                p += sizeof(*e) + e->len;
-            }
-        failures = scan(c, &created) ? 0 : n > 0 ? 1 : failures + 1;
+        char events[4096];
+        while (notify_fd >= 0 && read(notify_fd, events, sizeof(events)) > 0)
+            continue;
+        failures = scan(c, notify_fd, &registered) ? 0 : n > 0 ? 1 : failures + 1;
     }
 }
 

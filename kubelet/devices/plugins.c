@@ -1,7 +1,7 @@
-/* A plugin registers through kubelet.sock. A thread then follows its ListAndWatch stream until the
- * plugin ends or another one registers the same resource. The names of resources are kept in a
- * file, so that a restarted kubelet withdraws them from the Node until their plugins are back, and
- * never starts a pod without the devices that it asked for. */
+/* A plugin registers through kubelet.sock or plugins_registry. A thread then follows its
+ * ListAndWatch stream until the plugin ends or another one registers the same resource. The names
+ * of resources are kept in a file, so that a restarted kubelet withdraws them from the Node until
+ * their plugins are back, and never starts a pod without the devices that it asked for. */
 #include "kubelet/devices/plugins.h"
 #include <dirent.h>
 #include <string.h>
@@ -29,8 +29,9 @@ struct resource {
     char *name;
     char *endpoint;             /* NULL while no plugin is connected */
     struct rpc_client *watcher; /* of the newest registration; its thread frees it */
+    char *socket;               /* of that registration in plugins_registry, or NULL */
     bool pre_start, has_preference;
-    cJSON *healthy;
+    cJSON *healthy, *topology;
     size_t capacity;
     int64_t gone_ms;
 };
@@ -104,6 +105,20 @@ struct watch {
     Devices__Options *options;
 };
 
+static cJSON *topology_of(const Devices__DeviceList *list)
+{
+    cJSON *by_id = cJSON_CreateObject();
+    for (size_t i = 0; i < list->n_devices; i++) {
+        const Devices__Topology *topology = list->devices[i]->topology;
+        cJSON *nodes = topology && topology->n_nodes
+                           ? cJSON_AddArrayToObject(by_id, list->devices[i]->id)
+                           : NULL;
+        for (size_t n = 0; nodes && n < topology->n_nodes; n++)
+            cJSON_AddItemToArray(nodes, cJSON_CreateNumber((double)topology->nodes[n]->id));
+    }
+    return by_id;
+}
+
 static bool take_devices(void *userdata, const void *message, size_t len)
 {
     struct watch *w = userdata;
@@ -124,6 +139,8 @@ static bool take_devices(void *userdata, const void *message, size_t len)
         r->pre_start = w->options->pre_start_required;
         r->has_preference = w->options->get_preferred_allocation_available;
         r->healthy = healthy;
+        cJSON_Delete(r->topology);
+        r->topology = topology_of(list);
         r->capacity = list->n_devices;
     }
     pthread_mutex_unlock(&w->all->lock);
@@ -137,9 +154,11 @@ static void end_watch(struct watch *w)
     struct resource *r = find(w->all, w->resource);
     if (r->watcher == w->client) {
         free(r->endpoint);
+        free(r->socket);
         cJSON_Delete(r->healthy);
         *r = (struct resource){.name = r->name,
                                .healthy = cJSON_CreateArray(),
+                               .topology = r->topology,
                                .capacity = r->capacity,
                                .gone_ms = time_monotonic_ms()};
     }
@@ -167,43 +186,37 @@ static void *watch_devices(void *watch)
     return NULL;
 }
 
-static bool check_registration(const Devices__RegisterRequest *r, struct error **err)
+static bool check_registration(const char *version, const char *name, struct error **err)
 {
-    const char *name = r->resource_name;
-    if (strcmp(r->version, "v1beta1") != 0)
+    if (strcmp(version, "v1beta1") != 0)
         error_setf(err,
                    "requested API version \"%s\" is not supported by kubelet. Supported version is "
                    "[\"v1beta1\"]",
-                   r->version);
+                   version);
     else if (name_qualified(name) || !strchr(name, '/') || strstr(name, "kubernetes.io/") ||
              !strncmp(name, "requests.", strlen("requests.")))
         error_setf(err, "the ResourceName \"%s\" is invalid", name);
-    else if (!*r->endpoint || strchr(r->endpoint, '/'))
-        error_setf(err, "the endpoint must be the name of a socket in " SOCKET_DIR);
     else
         return true;
     return false;
 }
 
-static bool register_plugin(void *plugins, const void *message, struct buf *response,
-                            struct error **err)
+static bool connect_plugin(struct device_plugins *all, const char *name, const char *endpoint,
+                           const char *socket, struct error **err)
 {
-    (void)response;
-    struct device_plugins *all = plugins;
-    const Devices__RegisterRequest *request = message;
-    if (!check_registration(request, err))
-        return false;
     struct watch *w = NULL;
     pthread_mutex_lock(&all->lock);
-    if (remember_resource(all, request->resource_name, err)) {
-        struct resource *r = find(all, request->resource_name);
+    if (remember_resource(all, name, err)) {
+        struct resource *r = find(all, name);
         if (r->watcher)
             rpc_client_stop(r->watcher);
         w = mem_alloc(sizeof *w);
         w->all = all;
         w->resource = mem_strdup(r->name);
-        w->endpoint = mem_printf(SOCKET_DIR "/%s", request->endpoint);
+        w->endpoint = mem_strdup(endpoint);
         r->watcher = w->client = rpc_client_new(w->endpoint);
+        free(r->socket);
+        r->socket = mem_strdup(socket);
     }
     pthread_mutex_unlock(&all->lock);
     if (!w)
@@ -213,6 +226,54 @@ static bool register_plugin(void *plugins, const void *message, struct buf *resp
         return true;
     end_watch(w);
     return false;
+}
+
+static bool register_plugin(void *plugins, const void *message, struct buf *response,
+                            struct error **err)
+{
+    (void)response;
+    const Devices__RegisterRequest *request = message;
+    if (!check_registration(request->version, request->resource_name, err))
+        return false;
+    if (!*request->endpoint || strchr(request->endpoint, '/')) {
+        error_setf(err, "the endpoint must be the name of a socket in " SOCKET_DIR);
+        return false;
+    }
+    cleanup_free char *endpoint = mem_printf(SOCKET_DIR "/%s", request->endpoint);
+    return connect_plugin(plugins, request->resource_name, endpoint, NULL, err);
+}
+
+bool device_plugins_register(struct device_plugins *all, const Pluginregistration__PluginInfo *info,
+                             const char *socket, struct error **err)
+{
+    const char *version = "", *endpoint = *info->endpoint ? info->endpoint : socket;
+    for (size_t i = 0; i < info->n_supported_versions && strcmp(version, "v1beta1") != 0; i++)
+        version = info->supported_versions[i];
+    if (*endpoint != '/') {
+        error_setf(err, "the endpoint must be the absolute path of a socket");
+        return false;
+    }
+    return check_registration(version, info->name, err) &&
+           connect_plugin(all, info->name, endpoint, socket, err);
+}
+
+bool device_plugins_have_socket(struct device_plugins *all, const char *socket)
+{
+    bool found = false;
+    pthread_mutex_lock(&all->lock);
+    for (size_t i = 0; i < all->count; i++)
+        found |= all->resources[i].socket && !strcmp(all->resources[i].socket, socket);
+    pthread_mutex_unlock(&all->lock);
+    return found;
+}
+
+void device_plugins_drop_absent(struct device_plugins *all)
+{
+    pthread_mutex_lock(&all->lock);
+    for (size_t i = 0; i < all->count; i++)
+        if (all->resources[i].socket && access(all->resources[i].socket, F_OK) != 0)
+            rpc_client_stop(all->resources[i].watcher);
+    pthread_mutex_unlock(&all->lock);
 }
 
 bool device_plugins_start(struct device_plugins *all, struct error **err)
@@ -258,6 +319,15 @@ const char *device_plugins_health(struct device_plugins *all, const char *resour
                                                         : "Unhealthy";
     pthread_mutex_unlock(&all->lock);
     return health;
+}
+
+cJSON *device_plugins_topology(struct device_plugins *all, const char *resource)
+{
+    pthread_mutex_lock(&all->lock);
+    const struct resource *r = find(all, resource);
+    cJSON *topology = r ? json_dup(r->topology) : NULL;
+    pthread_mutex_unlock(&all->lock);
+    return topology;
 }
 
 /* The API keeps quantities in their canonical form, 1k for 1000, and the two are compared. */

@@ -28,17 +28,44 @@ static void *new_list(struct arena *a, size_t count)
     return arena_alloc(a, (count + 1) * sizeof(void *));
 }
 
-static Devices__ResourceIds *describe_devices(struct arena *a, const char *resource,
-                                              const cJSON *ids)
+/* `numa_node` may be NULL. */
+static Devices__ResourceIds *describe_device(struct arena *a, const char *resource, const char *id,
+                                             const cJSON *numa_node)
 {
     Devices__ResourceIds *out = new_message(a, &devices__resource_ids__descriptor);
     out->resource_name = arena_strdup(a, resource);
-    out->ids = new_list(a, (size_t)cJSON_GetArraySize(ids));
-    const cJSON *id;
-    cJSON_ArrayForEach (id, ids)
-        if (cJSON_IsString(id))
-            out->ids[out->n_ids++] = arena_strdup(a, id->valuestring);
+    out->ids = new_list(a, 1);
+    out->ids[out->n_ids++] = arena_strdup(a, id);
+    if (numa_node) {
+        Devices__NumaNode *node = new_message(a, &devices__numa_node__descriptor);
+        node->id = number_value(numa_node);
+        out->topology = new_message(a, &devices__topology__descriptor);
+        out->topology->nodes = new_list(a, 1);
+        out->topology->nodes[out->topology->n_nodes++] = node;
+    }
     return out;
+}
+
+/* `resources` maps each name to IDs, or to a grant that has them. As in Kubernetes, a device has an
+ * entry of its own for each of its NUMA nodes. */
+static Devices__ResourceIds **describe_devices(struct arena *a, const struct kubelet *k,
+                                               const cJSON *resources, size_t *count)
+{
+    cleanup_free Devices__ResourceIds **list = NULL;
+    const cJSON *resource, *id;
+    cJSON_ArrayForEach (resource, resources) {
+        cleanup_json cJSON *topology = device_plugins_topology(k->device_plugins, resource->string);
+        const cJSON *ids = cJSON_IsArray(resource) ? resource : json_get(resource, "ids");
+        cJSON_ArrayForEach (id, ids) {
+            const char *name = cJSON_IsString(id) ? id->valuestring : "";
+            const cJSON *node = cJSON_GetArrayItem(json_get(topology, name), 0);
+            do {
+                ARRAY_GROW(list, *count);
+                list[(*count)++] = describe_device(a, resource->string, name, node);
+            } while (node && (node = node->next));
+        }
+    }
+    return list ? memcpy(new_list(a, *count), list, *count * sizeof(void *)) : NULL;
 }
 
 static int64_t *describe_cpus(struct arena *a, const cpu_set_t *cpus, size_t *count)
@@ -50,17 +77,12 @@ static int64_t *describe_cpus(struct arena *a, const cpu_set_t *cpus, size_t *co
     return out;
 }
 
-static Devices__ContainerResources *describe_container(struct arena *a, const char *name,
-                                                       const cJSON *grants)
+static Devices__ContainerResources *describe_container(struct arena *a, const struct kubelet *k,
+                                                       const char *name, const cJSON *grants)
 {
     Devices__ContainerResources *out = new_message(a, &devices__container_resources__descriptor);
     out->name = arena_strdup(a, name);
-    out->devices = new_list(a, (size_t)cJSON_GetArraySize(grants));
-    const cJSON *grant;
-    cJSON_ArrayForEach (grant, grants)
-        if (json_get(grant, "ids"))
-            out->devices[out->n_devices++] =
-                describe_devices(a, grant->string, json_get(grant, "ids"));
+    out->devices = describe_devices(a, k, grants, &out->n_devices);
     cpu_set_t cpus;
     if (cpus_parse(json_str_or(grants, "cpu.cpus", ""), &cpus))
         out->cpus = describe_cpus(a, &cpus, &out->n_cpus);
@@ -129,7 +151,7 @@ static Devices__PodResources *describe_pod(struct arena *a, struct pod *p)
         if (c->kind != CONTAINER_MAIN && c->kind != CONTAINER_SIDECAR)
             continue;
         Devices__ContainerResources *one =
-            describe_container(a, c->name, json_get(record, c->name));
+            describe_container(a, p->kubelet, c->name, json_get(record, c->name));
         cleanup_json cJSON *uses = dra_container_devices(p->kubelet->claims, o->json, c->spec);
         if (feature_enabled(FEATURE_KubeletPodResourcesDynamicResources))
             describe_claims(a, o->ns, uses, one);
@@ -180,11 +202,7 @@ static bool get_allocatable(void *kubelet, const void *request, struct buf *resp
     cleanup_json cJSON *resources = allocations_allocatable(k->allocations, &cpus);
     Devices__Allocatable all = DEVICES__ALLOCATABLE__INIT;
     all.cpus = describe_cpus(&a, &cpus, &all.n_cpus);
-    all.devices = new_list(&a, (size_t)cJSON_GetArraySize(resources));
-    const cJSON *ids;
-    cJSON_ArrayForEach (ids, resources)
-        if (ids->child)
-            all.devices[all.n_devices++] = describe_devices(&a, ids->string, ids);
+    all.devices = describe_devices(&a, k, resources, &all.n_devices);
     rpc_pack(&all.base, response);
     return true;
 }

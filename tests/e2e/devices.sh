@@ -7,15 +7,15 @@
 test_namespace e2e-devices
 WORK=$(mktemp -d)
 DATA=/var/lib/skiff/e2e-devices
-protoc --proto_path=. --python_out="$WORK" kubelet/devices/devices.proto
+protoc --proto_path=. --python_out="$WORK" kubelet/devices/devices.proto kubelet/csi/registration.proto
 on worker-1 mkdir -p $DATA/conf.d
 plugin() { on worker-1 env PYTHONPATH="$WORK" /usr/bin/python3 -B "$PWD/tests/e2e/devices/plugin.py" "$@"; }
-start_plugin() { plugin serve $DATA >>"$WORK/plugin.log" 2>&1 </dev/null & }
+start_plugin() { plugin "$1" $DATA >>"$WORK/plugin.log" 2>&1 </dev/null & }
 stop_plugin() { on worker-1 kill "$(on worker-1 cat $DATA/pid)"; }
 clean_up() {
     k delete ns "$NS" --wait=false
     stop_plugin
-    on worker-1 rm -rf $DATA /var/lib/kubelet/device-resources.json /var/log/e2e-devices{,.link}
+    on worker-1 rm -rf $DATA /var/lib/kubelet/{device-resources.json,plugins_registry/example.com} /var/log/e2e-devices{,.link}
     kubelet_flags worker-1
     k patch node worker-1 --subresource=status --type=merge \
         -p '{"status": {"capacity": {"example.com/widget": null}, "allocatable": {"example.com/widget": null}}}'
@@ -43,7 +43,7 @@ health_is() { # WHAT POD HEALTH
 events() { kn get events --field-selector "involvedObject.name=$1" -o jsonpath='{.items[*].message}'; }
 has_event() { events "$1" | grep -q "$2"; }
 
-start_plugin
+start_plugin serve
 check_equal "the node has the plugin's devices" "3 of 3" "$(eventually_output 15 "3 of 3" widgets)"
 check_output "a name without a domain is refused" 'ResourceName "widget" is invalid' plugin register widget
 pod first 'example.com/widget: 2' \
@@ -53,8 +53,8 @@ check_equal "it has those that the plugin prefers" b,c "$(widgets_of first)"
 check_equal "its init container had the same" b,c "$(kn logs first -c init | sed -n 's/^WIDGETS=//p')"
 check "with their device nodes" kn exec first -c app -- sh -c 'test -c /dev/widget-b && echo x >/dev/widget-c && ! test -e /dev/widget-a'
 check_output "the mount shows that the plugin was told before the start" '^PreStartContainer b,c$' kn exec first -c app -- cat /widget-driver/calls
-check_equal "the PodResources API names them" '["b","c"]' \
-    "$(plugin resources List | jq -c '.pods[] | select(.name == "first") | .containers[].devices[].ids | sort')"
+check_equal "the PodResources API names them, with their NUMA nodes" '["b1","c2","c3"]' \
+    "$(plugin resources List | jq -c '.pods[] | select(.name == "first") | [.containers[].devices[] | .ids[] + .topology.nodes[].id] | sort')"
 
 check "the kubelet restarts" kubelet_flags worker-1
 check_equal "the plugin registers again" "3 of 3" "$(eventually_output 15 "3 of 3" widgets)"
@@ -79,6 +79,14 @@ stop_plugin
 check_equal "without the plugin nothing is allocatable" "0 of 3" "$(eventually_output 15 "0 of 3" widgets)"
 health_is "and the health of its devices is unknown" second Unknown
 kn delete pod second third >/dev/null
+start_plugin announce
+check_equal "a plugin registers through a subdirectory of plugins_registry" "3 of 3" "$(eventually_output 15 "3 of 3" widgets)"
+pod fourth 'example.com/widget: 3'
+check "a pod that asks for its devices starts" ready fourth
+check_equal "and has them" a,b,c "$(widgets_of fourth)"
+on worker-1 rm /var/lib/kubelet/plugins_registry/example.com/widget.sock
+check_equal "the plugin is dropped with its socket" "0 of 3" "$(eventually_output 15 "0 of 3" widgets)"
+kn delete pod fourth >/dev/null
 
 drop_in() { # FILE FIELDS
     echo "{apiVersion: kubelet.config.k8s.io/v1beta1, kind: KubeletConfiguration, $2}" | on worker-1 tee "$DATA/conf.d/$1" >/dev/null

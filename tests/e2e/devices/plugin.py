@@ -1,6 +1,7 @@
 """A device plugin for tests, which hands out /dev/null as the devices a, b and c of example.com/widget.
 
 plugin.py serve DIR: a device is unhealthy while DIR/ID.sick exists; each call is logged in DIR/calls.
+plugin.py announce DIR: the same, through a socket in a subdirectory of plugins_registry.
 plugin.py register RESOURCE: prints why the kubelet refuses the name.
 plugin.py resources METHOD: prints the answer of the kubelet's PodResources API as JSON.
 """
@@ -11,9 +12,12 @@ from concurrent import futures
 
 import grpc
 from google.protobuf.json_format import MessageToJson
+from kubelet.csi import registration_pb2 as registration
 from kubelet.devices import devices_pb2 as api
 
 SOCKETS = "/var/lib/kubelet/device-plugins"
+ANNOUNCED = "/var/lib/kubelet/plugins_registry/example.com/widget.sock"
+TOPOLOGY = {"b": api.Topology(nodes=[api.NumaNode(id=1)]), "c": api.Topology(nodes=[api.NumaNode(id=2), api.NumaNode(id=3)])}
 command, argument = sys.argv[1:3]
 
 
@@ -42,7 +46,7 @@ def list_and_watch(request, context):
     while context.is_active():
         health = {name: "Unhealthy" if os.path.exists(f"{argument}/{name}.sick") else "Healthy" for name in "abc"}
         if health != sent:
-            yield api.DeviceList(devices=[api.Device(id=name, health=h) for name, h in health.items()])
+            yield api.DeviceList(devices=[api.Device(id=name, health=h, topology=TOPOLOGY.get(name)) for name, h in health.items()])
         sent = health
         time.sleep(0.1)
 
@@ -79,6 +83,18 @@ def serve():
         "Allocate": handler(allocate, api.IdsByContainer),
         "PreStartContainer": handler(pre_start, api.Ids),
     }
+    if command == "announce":
+        info = registration.PluginInfo(type="DevicePlugin", name="example.com/widget", supported_versions=["v1beta1", "v9"])
+        registering = {
+            "GetInfo": handler(lambda *_: info, registration.InfoRequest),
+            "NotifyRegistrationStatus": handler(lambda *_: registration.RegistrationStatusResponse(), registration.RegistrationStatus),
+        }
+        services = {"v1beta1.DevicePlugin": methods, "pluginregistration.Registration": registering}
+        server = grpc.server(futures.ThreadPoolExecutor(4), [grpc.method_handlers_generic_handler(*each) for each in services.items()])
+        os.makedirs(os.path.dirname(ANNOUNCED), exist_ok=True)
+        server.add_insecure_port(f"unix://{ANNOUNCED}")
+        server.start()
+        server.wait_for_termination()
     while True:
         server = grpc.server(futures.ThreadPoolExecutor(4))
         server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler("v1beta1.DevicePlugin", methods)])
@@ -90,7 +106,7 @@ def serve():
         server.stop(0).wait()
 
 
-if command == "serve":
+if command in ("serve", "announce"):
     with open(f"{argument}/pid", "w") as file:
         print(os.getpid(), file=file)
     serve()
