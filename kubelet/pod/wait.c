@@ -37,6 +37,16 @@ static struct wait_outcome outcome_of(const struct pod_wait *w)
     return outcome;
 }
 
+static void report_fallback(struct pod *p, const char *peer)
+{
+    pthread_mutex_lock(&p->lock);
+    cleanup_object struct kube_object *o = kube_object_ref(p->object);
+    pthread_mutex_unlock(&p->lock);
+    kubelet_event(p->kubelet, o->json, NULL, "Warning", "LifecycleHTTPFallback",
+                  "request to HTTPS lifecycle hook %s got HTTP response, retry with HTTP succeeded",
+                  peer);
+}
+
 static void finish(void *wait)
 {
     struct pod_wait *w = wait;
@@ -46,6 +56,8 @@ static void finish(void *wait)
         w->next->link = w->link;
     pthread_mutex_unlock(&w->waiter.pod->lock);
     const struct wait_outcome outcome = outcome_of(w);
+    if (w->check && check_fallback_peer(w->check) && !w->is_cancelled && !hook_has_failed(&outcome))
+        report_fallback(w->waiter.pod, check_fallback_peer(w->check));
     w->waiter.done(w->waiter.userdata, &outcome);
     check_free(w->check);
     cri_long_call_clear(&w->call);

@@ -16,9 +16,10 @@ struct check;
 
 struct check *check_new_tcp(const char *host, int port);
 /* From an HTTPGetAction; fails if the container lacks the named port. `version` is for the
- * User-Agent, such as "1.36". With any_status every response is a success, as for a hook. */
+ * User-Agent, such as "1.36". For a hook every response is a success, and HTTPS falls back to HTTP.
+ */
 struct check *check_new_http(const cJSON *action, const cJSON *container, const char *pod_ip,
-                             const char *version, bool any_status, struct error **err);
+                             const char *version, bool is_hook, struct error **err);
 struct check *check_new_grpc(const char *ip, int port, const char *service);
 
 /* Calls `done` once, on any thread, possibly before it returns; `done` must not block. timeout_ms
@@ -30,5 +31,7 @@ void check_cancel(struct check *check);
 /* After `done` was called. *message is the response's body or what went wrong, and lives as long
  * as the check. */
 enum check_result check_result(const struct check *check, const char **message);
+/* After `done` was called: the host and port of an HTTPS hook that fell back to HTTP, or NULL. */
+const char *check_fallback_peer(const struct check *check);
 /* Before the start, or after `done` was called. Accepts NULL. */
 void check_free(struct check *check);

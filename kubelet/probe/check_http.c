@@ -18,7 +18,7 @@ struct http_check {
     char *first_url, *url;
     char *host;         /* as in a URL: an IPv6 address has brackets */
     struct buf headers; /* lines of http_add_header() */
-    bool any_status;
+    bool is_hook;
     int requests;
     /* Of the current request. */
     http_reader reader;
@@ -124,11 +124,30 @@ static int on_message_complete(http_reader *reader)
     return 0;
 }
 
+/* Repeats the first request without TLS, and so without its credentials. */
+static enum check_step fall_back_to_http(struct dialogue *d)
+{
+    struct http_check *h = d->state;
+    cleanup_free char *headers = buf_take(&h->headers);
+    for (const char *line = headers; *line; line += strcspn(line, "\n") + 1)
+        if (strncasecmp(line, "Authorization:", strlen("Authorization:")) != 0)
+            buf_add(&h->headers, line, strcspn(line, "\n") + 1);
+    free(h->url);
+    h->url = mem_printf("http%s", strstr(h->first_url, "://"));
+    d->uses_tls = false;
+    d->fallback_peer = address_join(d->host, d->port);
+    return CHECK_RECONNECT;
+}
+
 static enum check_step fail(struct dialogue *d, bool is_timeout, const char *why)
 {
     const struct http_check *h = d->state;
     if (is_timeout)
         why = "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
+    else if (d->got_plain_http && h->is_hook && !h->requests)
+        return fall_back_to_http(d);
+    else if (d->got_plain_http)
+        why = "http: server gave HTTP response to HTTPS client";
     buf_printf(&d->message, "Get \"%s\": %s", h->first_url, why);
     return CHECK_FINISH;
 }
@@ -168,7 +187,7 @@ static enum check_step evaluate_response(struct dialogue *d)
         http_response_clear(&h->response);
         return CHECK_RECONNECT;
     }
-    if (!h->any_status && (status < 200 || status >= 400)) {
+    if (!h->is_hook && (status < 200 || status >= 400)) {
         buf_printf(&d->message, "HTTP probe failed with statuscode: %d", status);
         return CHECK_FINISH;
     }
@@ -214,7 +233,7 @@ static void free_state(void *state)
 }
 
 struct check *check_new_http(const cJSON *action, const cJSON *container, const char *pod_ip,
-                             const char *version, bool any_status, struct error **err)
+                             const char *version, bool is_hook, struct error **err)
 {
     static const struct check_protocol protocol = {send_request, read_response, fail, free_state};
     int port = handler_port(action, "httpGet", container, err);
@@ -224,7 +243,7 @@ struct check *check_new_http(const cJSON *action, const cJSON *container, const 
     host = *host ? host : pod_ip;
     bool uses_tls = strcasecmp(json_str_or(action, "scheme", "HTTP"), "HTTPS") == 0;
     struct http_check *h = mem_alloc(sizeof *h);
-    h->any_status = any_status;
+    h->is_hook = is_hook;
     h->host = address_join(host, port);
     struct buf url = {0};
     buf_printf(&url, "%s://%s%s", uses_tls ? "https" : "http", h->host, *path == '/' ? "" : "/");

@@ -79,6 +79,7 @@ void check_free(struct check *c)
         freeaddrinfo(c->addresses);
     buf_free(&c->dialogue.output);
     buf_free(&c->dialogue.message);
+    free(c->dialogue.fallback_peer);
     free(c->host);
     free(c->namespace);
     free(c);
@@ -143,6 +144,7 @@ static void disconnect(struct check *c)
     c->credentials = NULL;
     c->fd = -1;
     c->received = 0;
+    c->dialogue.got_plain_http = false;
     buf_clear(&c->dialogue.output);
 }
 
@@ -204,6 +206,8 @@ static ssize_t receive_counted(void *check, void *bytes, size_t length)
         return -1;
     }
     ssize_t count = recv(c->fd, bytes, length, 0);
+    if (c->tls && !c->received && count >= (ssize_t)strlen("HTTP/"))
+        c->dialogue.got_plain_http = memcmp(bytes, "HTTP/", strlen("HTTP/")) == 0;
     c->received += count > 0 ? (size_t)count : 0;
     return count;
 }
@@ -478,4 +482,9 @@ enum check_result check_result(const struct check *c, const char **message)
 {
     *message = buf_str(&c->dialogue.message);
     return c->dialogue.result;
+}
+
+const char *check_fallback_peer(const struct check *c)
+{
+    return c->dialogue.fallback_peer;
 }

@@ -15,7 +15,9 @@ struct dialogue {
     const char *host; /* a name, or an address without brackets */
     int port;
     bool uses_tls;
-    struct buf output; /* to be sent */
+    bool got_plain_http; /* in response to the TLS handshake */
+    char *fallback_peer; /* see check_fallback_peer() */
+    struct buf output;   /* to be sent */
     enum check_result result;
     struct buf message;
     void *state; /* the protocol's own */
@@ -27,7 +29,7 @@ struct check_protocol {
     /* A length of 0 means that the connection has ended. */
     enum check_step (*receive)(struct dialogue *d, const char *bytes, size_t length);
     /* Sets the message. The check has timed out, or the connection has failed; `why` says where.
-     * Returns CHECK_FINISH, or CHECK_RETRY, which is ignored after a timeout. */
+     * Returns CHECK_FINISH or, except after a timeout, CHECK_RETRY or CHECK_RECONNECT. */
     enum check_step (*fail)(struct dialogue *d, bool is_timeout, const char *why);
     void (*free_state)(void *state);
 };

@@ -69,6 +69,9 @@ static void answer(struct httpd_request *r, void *userdata)
         const char *agent = httpd_header(r, "User-Agent"), *extra = httpd_header(r, "X-Extra"), *accept = httpd_header(r, "Accept");
         cleanup_free char *body = mem_printf("%s|%s|%s", agent ? agent : "", extra ? extra : "", accept ? accept : "");
         httpd_reply(r, 200, "text/plain", body, strlen(body));
+    } else if (strcmp(path, "/credentials") == 0) {
+        cleanup_free char *body = mem_printf("%d %d", !!httpd_header(r, "Authorization"), !!httpd_header(r, "X-Extra"));
+        httpd_reply(r, 200, "text/plain", body, strlen(body));
     } else if (strcmp(path, "/redirect") == 0) {
         httpd_add_header(r, "Location", "/ok");
         httpd_reply(r, 302, "text/plain", "", 0);
@@ -154,6 +157,20 @@ START_TEST(http)
         mem_printf("Get \"http://127.0.0.1:%d/ok\": dial tcp 127.0.0.1:%d: connect: connection refused", port, port);
     ck_assert_str_eq(buf_str(&m), refused);
     buf_free(&m);
+}
+END_TEST
+
+START_TEST(only_a_hook_falls_back_to_http)
+{
+    struct httpd *h = httpd_start(&(struct httpd_options){.address = "127.0.0.1:0", .threads = 1, .handler = answer}, NULL);
+    ck_assert_ptr_nonnull(h);
+    cleanup_json cJSON *action = parse("{\"scheme\":\"HTTPS\",\"path\":\"/credentials\",\"httpHeaders\":"
+                                       "[{\"name\":\"authorization\",\"value\":\"x\"},{\"name\":\"X-Extra\",\"value\":\"1\"}]}");
+    json_set_int(action, "port", httpd_port(h));
+    cleanup_buf struct buf m = {0};
+    ck_assert_int_eq(run(check_new_http(action, NULL, "127.0.0.1", "1.36", _i, NULL), 20000, &m), _i ? CHECK_SUCCESS : CHECK_FAILURE);
+    ck_assert_msg(strstr(buf_str(&m), _i ? "0 1" : "server gave HTTP response to HTTPS client"), "%s", buf_str(&m));
+    httpd_stop(h);
 }
 END_TEST
 
@@ -295,6 +312,7 @@ int main(void)
     tcase_add_test(t, settings);
     tcase_add_test(t, verdicts);
     tcase_add_test(t, http);
+    tcase_add_loop_test(t, only_a_hook_falls_back_to_http, 0, 2);
     tcase_add_test(t, tcp_and_silence);
     tcase_add_loop_test(t, unusual_servers, 0, ARRAY_LEN(scripts));
     tcase_add_test(t, hung_checks_delay_no_other_and_can_be_cancelled);
