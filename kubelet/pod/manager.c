@@ -18,6 +18,7 @@
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/static.h"
+#include "kubelet/spec/manifest_checks.h"
 #include "kubelet/dra/claims.h"
 #include "kubelet/devices/allocations.h"
 #include "kubelet/pod/changes.h"
@@ -299,6 +300,10 @@ bool pods_admit(struct pod *p, const struct kube_object *o)
         return true;
     }
     cleanup_error struct error *refused = NULL;
+    if (p->is_static && !manifest_check(o->json, &refused)) {
+        log_error("A static pod's manifest is invalid", "pod", p->key, "err", refused->message);
+        return reject(p, o, "FailedValidation", refused->message);
+    }
     if (!admit_pod(k, o->json, &refused))
         return reject(p, o, refused->reason, refused->message);
     static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER; /* or two get the last place */

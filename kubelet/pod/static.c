@@ -97,6 +97,17 @@ static bool has_unique_names(const cJSON *pod, struct error **err)
     return true;
 }
 
+/* A manifest may give a quantity as a number, and the API never does. */
+static void quote_amounts(cJSON *amounts)
+{
+    for (cJSON *amount = cJSON_IsObject(amounts) ? amounts->child : NULL, *next; amount; amount = next) {
+        next = amount->next;
+        cleanup_free char *name = mem_strdup(amount->string), *text = json_text(amount);
+        if (cJSON_IsNumber(amount))
+            cJSON_ReplaceItemInObjectCaseSensitive(amounts, name, cJSON_CreateString(text));
+    }
+}
+
 /* Those of the API's defaults that depend on other fields. */
 static void default_containers(cJSON *containers)
 {
@@ -105,6 +116,8 @@ static void default_containers(cJSON *containers)
     {
         if (!json_get(c, "imagePullPolicy"))
             json_set_str(c, "imagePullPolicy", image_default_pull_policy(json_str_or(c, "image", "")));
+        quote_amounts(json_path(c, "resources.requests"));
+        quote_amounts(json_path(c, "resources.limits"));
         const cJSON *limit;
         cJSON_ArrayForEach(limit, json_path(c, "resources.limits"))
         {

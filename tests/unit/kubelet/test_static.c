@@ -4,6 +4,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "kubelet/pod/static.h"
+#include "kubelet/spec/manifest_checks.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text, struct error **err)
@@ -119,6 +120,35 @@ START_TEST(test_volumes_that_need_the_api)
 }
 END_TEST
 
+/* More fields of the container, more fields of the spec, and the error. */
+static const char *const manifests[][3] = {
+    {"ports: [{containerPort: 80}, {containerPort: 81, name: a}], resources: {limits: {cpu: 0.5, memory: 1Gi}}, livenessProbe: null, "
+     "volumeMounts: [{name: v, mountPath: /a}, {name: v, mountPath: /b}], startupProbe: {tcpSocket: {port: 80}}",
+     "volumes: [{name: v}], restartPolicy: ''", ""},
+    {"", "restartPolicy: always", "spec.restartPolicy: Unsupported value"},
+    {"", "volumes: [{name: v}, {name: v}]", "spec.volumes[1].name: Duplicate value"},
+    {"", "initContainers: [{name: i}]", "spec.initContainers[0].image: Required value"},
+    {"", "initContainers: [{name: I, image: i}]", "spec.initContainers[0].name: a lowercase RFC 1123 label"},
+    {"volumeMounts: [{name: v, mountPath: /a}]", "", "spec.containers[0].volumeMounts[0].name: Not found"},
+    {"ports: [{containerPort: 80, hostPort: 70000}]", "", "spec.containers[0].ports[0].hostPort: must be between"},
+    {"resources: {limits: {memory: 1GB}}", "", "spec.containers[0].resources.requests[memory]: must be a quantity"},
+    {"resources: {requests: {cpu: 2}, limits: {cpu: 1}}", "", "spec.containers[0].resources.requests[cpu]: must be less"},
+    {"livenessProbe: {httpget: {port: 80}}", "", "spec.containers[0].livenessProbe: must have exactly one handler"},
+};
+
+START_TEST(test_validation)
+{
+    cleanup_free char *text = mem_printf("{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: c, image: i, %s}], %s}}",
+                                         manifests[_i][0], manifests[_i][1]);
+    cleanup_error struct error *err = NULL;
+    cleanup_json cJSON *pod = parse(text, &err);
+    ck_assert_msg(pod, "%s", error_message(err));
+    const char *wanted = manifests[_i][2];
+    ck_assert_msg(manifest_check(pod, &err) == !*wanted, "%s", err ? err->message : "accepted");
+    ck_assert_msg(!err || strncmp(err->message, wanted, strlen(wanted)) == 0, "%s", error_message(err));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("static");
@@ -126,6 +156,7 @@ int main(void)
     tcase_add_test(t, test_defaults);
     tcase_add_test(t, test_uid_follows_content);
     tcase_add_test(t, test_refused);
+    tcase_add_loop_test(t, test_validation, 0, ARRAY_LEN(manifests));
     tcase_add_test(t, test_resource_claims);
     tcase_add_loop_test(t, test_volumes_that_need_the_api, 0, ARRAY_LEN(volume_sources));
     suite_add_tcase(s, t);
