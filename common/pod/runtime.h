@@ -1,5 +1,6 @@
 /* What a container runtime reports about a pod's sandboxes and containers. */
 #pragma once
+#include <cjson/cJSON.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -16,6 +17,7 @@ struct runtime_container {
     char *reason, *message, *log_path;
     char *termination_path; /* on the host, of the termination message; NULL if none */
     char *termination_policy;
+    cJSON *user; /* the ContainerUser of the API; NULL if the runtime reports none */
     uint64_t hash;
     int restart_count;
     int64_t grace_seconds; /* the pod's, when the container was created */

@@ -175,6 +175,8 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
         json_set_bool(o, "started", started);
     if (c)
         set_resources(o, want->spec, s && c->state == CONTAINER_RUNNING ? s->applied : NULL);
+    if (c && c->user)
+        json_set(o, "user", json_dup(c->user));
     set_volume_mounts(o, want->spec, in->recursive_read_only);
     return o;
 }

@@ -89,6 +89,7 @@ void runtime_container_clear(struct runtime_container *c)
                     &c->termination_policy};
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         free(*all[i]);
+    cJSON_Delete(c->user);
     memset(c, 0, sizeof(*c));
 }
 
@@ -395,6 +396,19 @@ bool cri_sandbox_status(const struct cri *c, struct runtime_sandbox *s, struct e
     return true;
 }
 
+static cJSON *describe_user(const Runtime__V1__ContainerUser *user)
+{
+    if (!user || !user->linux)
+        return NULL;
+    const Runtime__V1__LinuxContainerUser *ids = user->linux;
+    cJSON *out = cJSON_CreateObject();
+    json_set_int(out, "linux.uid", ids->uid);
+    json_set_int(out, "linux.gid", ids->gid);
+    for (size_t i = 0; i < ids->n_supplemental_groups; i++)
+        cJSON_AddItemToArray(json_ensure_array(out, "linux.supplementalGroups"), cJSON_CreateNumber((double)ids->supplemental_groups[i]));
+    return out;
+}
+
 bool cri_container_status(const struct cri *c, struct runtime_container *k, struct error **err)
 {
     Runtime__V1__ContainerStatusRequest request = RUNTIME__V1__CONTAINER_STATUS_REQUEST__INIT;
@@ -424,6 +438,8 @@ bool cri_container_status(const struct cri *c, struct runtime_container *k, stru
     k->reason = mem_strdup(s->reason);
     k->message = mem_strdup(s->message);
     k->log_path = mem_strdup(s->log_path);
+    cJSON_Delete(k->user);
+    k->user = describe_user(s->user);
     read_annotations(k, s->annotations, s->n_annotations);
     k->termination_policy = mem_strdup(map_get(s->annotations, s->n_annotations, CRI_ANNOTATION_TERMINATION_POLICY));
     const char *path = map_get(s->annotations, s->n_annotations, CRI_ANNOTATION_TERMINATION_PATH);

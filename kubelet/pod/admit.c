@@ -73,8 +73,8 @@ static cJSON *scalar_capacity(struct kubelet *k)
     if (k->device_plugins)
         device_plugins_report(k->device_plugins, devices);
     cJSON *capacity = cJSON_CreateObject();
-    const cJSON *amount;
-    cJSON_ArrayForEach (amount, node ? json_path(node->json, "status.capacity") : NULL)
+    const cJSON *published = node ? json_path(node->json, "status.capacity") : NULL, *amount;
+    cJSON_ArrayForEach (amount, published)
         if (admission_is_extended(amount->string) && !json_get(json_get(devices, "capacity"), amount->string))
             json_map_set(capacity, amount->string, json_dup(amount));
     cJSON_ArrayForEach (amount, json_get(devices, "capacity"))

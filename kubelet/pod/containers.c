@@ -213,6 +213,20 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
 
 /* --- containers --- */
 
+enum { FAILED_TURN_MS = 10000 }; /* after which Kubernetes repeats a failed sync */
+
+/* A restart whose pull fails uses up its turn, so the pull's reason alternates with CrashLoopBackOff until the longest back-off has
+ * passed since the container's end. */
+static bool shows_failed_pull(struct pod *p, const struct pod_container_state *s, int64_t ended_ms, int64_t now)
+{
+    if (!s->image.pull_error || now - ended_ms >= container_backoff.max_ms)
+        return s->image.pull_error != NULL;
+    int64_t shown_ms = llabs(now - (s->turn_ms > s->image.failed_ms ? s->turn_ms : s->image.failed_ms));
+    if (shown_ms < FAILED_TURN_MS)
+        pod_wake_after(p, FAILED_TURN_MS - shown_ms);
+    return shown_ms < FAILED_TURN_MS;
+}
+
 /* May a container that ended be started again yet? Otherwise says so and comes back when it may. */
 static bool restart_waits(struct pod *p, const struct kube_object *o, struct pod_container_state *s,
                           const struct runtime_container *ended)
@@ -220,9 +234,12 @@ static bool restart_waits(struct pod *p, const struct kube_object *o, struct pod
     int64_t now = time_now_micros() / 1000, ended_ms = ended->finished_at / 1000000, remaining = 0;
     if (ended_ms <= 0)
         ended_ms = ended->created_at / 1000000;
-    if (s->has_turn || s->image.pulling || s->image.ref || s->image.pull_error)
+    if (s->has_turn || s->image.pulling || s->image.ref || shows_failed_pull(p, s, ended_ms, now))
         return false; /* it was its turn already */
     if (!backoff_active(&s->restart_backoff, container_backoff, ended_ms, now, &remaining)) {
+        s->turn_ms = now;
+        if (s->image.pull_error)
+            pod_wake_after(p, FAILED_TURN_MS);
         backoff_next(&s->restart_backoff, container_backoff, ended_ms, now);
         int64_t max_ms = p->kubelet->max_restart_delay_ms;
         if (max_ms && s->restart_backoff.delay_ms > max_ms)
@@ -411,7 +428,8 @@ static bool bring_up(struct pod *p, const struct kube_object *o, const struct po
     if (c && c->state == CONTAINER_EXITED) {
         if (want->kind != CONTAINER_SIDECAR && container_is_done(p, o, want))
             return want->kind >= CONTAINER_MAIN;
-        if (definition_changed(c, want->spec)) /* a new image does not pay for the old one's crashes */
+        bool was_tried = s->image.name && same_text(s->image.name, json_str_or(want->spec, "image", ""));
+        if (definition_changed(c, want->spec) && !was_tried) /* a new image does not pay for the old one's crashes */
             s->restart_backoff = (struct backoff){0};
         if (start_held(p, s) || restart_waits(p, o, s, c))
             return initialized;

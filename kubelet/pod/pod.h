@@ -36,6 +36,7 @@ struct pod_container_state {
     int64_t held_until_ms; /* monotonic: it could not be made or started, and is not tried again
                               before that */
     bool has_turn;         /* its back-off is over, but it could not be created yet; the worker's */
+    int64_t turn_ms;       /* wall clock: when its back-off was last over; the worker's */
     struct image_state image;
     /* the running instance that the following is about */
     char *instance; /* container id */

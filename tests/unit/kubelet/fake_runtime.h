@@ -187,6 +187,13 @@ static inline ProtobufCMessage *fake_container_status(struct fake_runtime *f, co
         notes[i].key = (char *)(i ? CRI_ANNOTATION_RESTARTS : CRI_ANNOTATION_HASH);
         notes[i].value = i ? c->restarts : c->hash;
     }
+    Runtime__V1__ContainerUser user = RUNTIME__V1__CONTAINER_USER__INIT;
+    Runtime__V1__LinuxContainerUser ids = RUNTIME__V1__LINUX_CONTAINER_USER__INIT;
+    ids.gid = 5;
+    ids.supplemental_groups = (int64_t[]){5, 7};
+    ids.n_supplemental_groups = 2;
+    user.linux = &ids;
+    s.user = &user;
     r.status = &s;
     s.annotations = pointers;
     s.n_annotations = 2;

@@ -856,6 +856,46 @@ static bool is_there(const char *file)
     return access(path, F_OK) == 0;
 }
 
+static void lose_image_and_fail(void)
+{
+    runtime.image_present = false;
+    app_fails();
+}
+
+START_TEST(alternates_a_failed_pull_with_its_crash_backoff)
+{
+    create(SIMPLE);
+    wait_state("status.containerStatuses", "state.running");
+    change_runtime(lose_image_and_fail);
+    wait_event("Error: ImagePullBackOff");
+    settle();
+    cleanup_pod struct pod *p = pods_find_uid(&k, "u1");
+    pthread_mutex_lock(&p->lock); /* as after some turns */
+    p->states[0].restart_backoff.delay_ms = 80000;
+    p->states[0].turn_ms -= 10000;
+    p->states[0].image.failed_ms -= 10000;
+    pthread_mutex_unlock(&p->lock);
+    pod_wake(p);
+    wait_event("Back-off restarting failed container app");
+    ck_assert_int_eq(calls("Pull"), 1);
+    settle();
+    pthread_mutex_lock(&p->lock);
+    p->states[0].restart_backoff.delay_ms = 1;
+    pthread_mutex_unlock(&p->lock);
+    pod_wake(p);
+    wait_call("Pull(i:1) Pull(i:1)");
+}
+END_TEST
+
+START_TEST(reports_the_user_of_a_container)
+{
+    create(SIMPLE);
+    wait_state("status.containerStatuses", "state.running");
+    cleanup_json cJSON *status = first_status(), *user = parse("{\"linux\":{\"uid\":0,\"gid\":5,\"supplementalGroups\":[5,7]}}");
+    ck_assert(json_equal(json_get(status, "user"), user));
+}
+END_TEST
+
 static atomic_int missing_secrets;
 
 static void delete_at_missing_secret(void *userdata, const cJSON *object, const char *field, const char *type, const char *reason,
@@ -1211,6 +1251,8 @@ int main(void)
     tcase_add_test(t, survives_failures_around_it);
     tcase_add_test(t, waits_for_its_image);
     tcase_add_loop_test(t, reads_no_more_pull_secrets_when_it_is_deleted, 0, 2);
+    tcase_add_test(t, alternates_a_failed_pull_with_its_crash_backoff);
+    tcase_add_test(t, reports_the_user_of_a_container);
     tcase_add_test(t, shows_an_image);
     tcase_add_test(t, has_the_runtime_mount_an_image);
     tcase_add_test(t, gives_the_runtime_no_subpath_that_leaves_an_image);
