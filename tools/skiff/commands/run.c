@@ -6,6 +6,7 @@
 #include "tools/skiff/commands/command.h"
 #include "tools/skiff/machine/revision.h"
 #include "tools/skiff/node/components.h"
+#include "tools/skiff/node/kernel_settings.h"
 
 /* Installed programs do not run before `skiff upgrade` has tried them. Returns true if ours are the
  * ones to run. */
@@ -34,8 +35,11 @@ static bool run(const struct invocation *invocation, struct error **err)
     if (machine_load(&machine, err) &&
         (component == component_named("agent") || duplicate_refuse(&machine, err)) &&
         store_guard_wait(&machine, name, err) &&
-        switch_to_applied_programs(&machine, invocation->argv, err))
+        switch_to_applied_programs(&machine, invocation->argv, err)) {
+        if (component == component_named("kubelet"))
+            kernel_settings_apply(&machine);
         component_exec(component, &machine, invocation->arguments->child->next, err);
+    }
     return false;
 }
 

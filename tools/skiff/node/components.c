@@ -20,7 +20,6 @@
 #include "tools/skiff/node/containerd.h"
 #include "tools/skiff/node/flags.h"
 #include "tools/skiff/node/kernel.h"
-#include "tools/skiff/node/kernel_settings.h"
 #include "tools/skiff/node/layers.h"
 #include "tools/skiff/node/node_disks.h"
 #include "tools/skiff/node/users.h"
@@ -394,8 +393,6 @@ void component_exec(const struct component *component, const struct machine *mac
         return;
     if (is(component, "kubelet") && !layers_recover(machine, err))
         return;
-    if (is(component, "kubelet"))
-        kernel_settings_apply(machine);
     cleanup_json cJSON *variables = component_environment(component, machine);
     const cJSON *variable;
     cJSON_ArrayForEach (variable, variables)
