@@ -211,12 +211,17 @@ enum { EXPECTATION_LIFETIME_MS = 5 * 60 * 1000 }; /* as in Kubernetes */
 struct awaited_deletion {
     char *object_key, *uid;
 };
+struct doubt {
+    struct kube_client *client;
+    bool is_list;
+    int64_t due_ms; /* monotonic */
+};
 struct expectation {
     unsigned long long version;
     struct awaited_deletion *deletions;
     size_t deletion_count;
     int64_t since_ms;
-    struct strmap doubts; /* paths of objects -> the client to ask by */
+    struct strmap doubts; /* paths of objects or lists -> struct doubt */
 };
 struct expectations {
     pthread_mutex_t lock;
@@ -239,7 +244,7 @@ static void expectation_free(void *p)
     if (!p)
         return;
     drop_deletions(p);
-    strmap_clear(&((struct expectation *)p)->doubts, NULL);
+    strmap_clear(&((struct expectation *)p)->doubts, free);
     free(p);
 }
 
@@ -291,12 +296,48 @@ void expectations_deleted(struct expectations *e, const char *key, const char *o
     pthread_mutex_unlock(&e->lock);
 }
 
+static void add_doubt(struct expectations *e, const char *key, const char *path, struct doubt doubt)
+{
+    pthread_mutex_lock(&e->lock);
+    struct strmap_entry *entry = strmap_at(&expectation_of(e, key)->doubts, path);
+    if (!entry->value)
+        entry->value = mem_alloc(sizeof doubt);
+    struct doubt *known = entry->value;
+    if (doubt.due_ms >= known->due_ms)
+        *known = doubt;
+    pthread_mutex_unlock(&e->lock);
+}
+
 void expectations_maybe_created(struct expectations *e, const char *key, struct kube_client *client,
                                 const char *path)
 {
-    pthread_mutex_lock(&e->lock);
-    strmap_put(&expectation_of(e, key)->doubts, path, client);
-    pthread_mutex_unlock(&e->lock);
+    add_doubt(e, key, path, (struct doubt){.client = client});
+}
+
+void expectations_maybe_generated(struct expectations *e, const char *key,
+                                  struct kube_client *client, const char *list_path,
+                                  int64_t delay_ms)
+{
+    add_doubt(e, key, list_path, (struct doubt){client, true, time_monotonic_ms() + delay_ms});
+}
+
+/* A list's own version may be that of another resource, which the cache would not reach. */
+static bool resolve_doubt(struct expectations *e, const char *key, const char *path,
+                          const struct doubt *doubt)
+{
+    if (time_monotonic_ms() < doubt->due_ms)
+        return false;
+    cleanup_error struct error *why = NULL;
+    cleanup_json cJSON *found = doubt->is_list ? kube_get_metadata(doubt->client, path, &why)
+                                               : get_or_list(doubt->client, path, &why);
+    if (!found)
+        return !outcome_unknown(why) && why->code != 429;
+    if (!doubt->is_list)
+        expectations_wrote(e, key, meta_version(found));
+    const cJSON *item;
+    cJSON_ArrayForEach (item, json_get(found, "items"))
+        expectations_wrote(e, key, meta_version(item));
+    return true;
 }
 
 /* False while the API does not say. */
@@ -312,14 +353,11 @@ static bool resolve_doubts(struct expectations *e, const char *key)
     pthread_mutex_unlock(&e->lock);
     bool resolved = true;
     STRMAP_EACH (doubt, &doubts) {
-        cleanup_error struct error *why = NULL;
-        cleanup_json cJSON *object = get_or_list(doubt->value, doubt->key, &why);
-        if (object) {
-            expectations_wrote(e, key, meta_version(object));
-        } else if (outcome_unknown(why) || why->code == 429) {
-            expectations_maybe_created(e, key, doubt->value, doubt->key);
+        if (!resolve_doubt(e, key, doubt->key, doubt->value)) {
+            add_doubt(e, key, doubt->key, *(struct doubt *)doubt->value);
             resolved = false;
         }
+        free(doubt->value);
     }
     return resolved;
 }

@@ -50,6 +50,11 @@ void expectations_deleted(struct expectations *e, const char *key, const char *o
 /* The answer to a create was lost: expectations_met() asks the API for that path. */
 void expectations_maybe_created(struct expectations *e, const char *key, struct kube_client *client,
                                 const char *path);
+/* The same for an object with a generated name: after delay_ms, expectations_met() reads a list
+ * that would contain it. */
+void expectations_maybe_generated(struct expectations *e, const char *key,
+                                  struct kube_client *client, const char *list_path,
+                                  int64_t delay_ms);
 /* True when the cache shows all that was written for the key (or five minutes have passed:
  * something is odd, look again). */
 bool expectations_met(struct expectations *e, const char *key, struct informer *cache);

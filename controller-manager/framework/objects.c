@@ -4,8 +4,6 @@
 #include "controller-manager/framework/objects.h"
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
-#include "common/linux/clock_jump.h"
 #include "common/json/json.h"
 #include "common/base/fnv.h"
 #include "common/base/mem.h"
@@ -204,7 +202,8 @@ cJSON *pod_from_any_template(const cJSON *template, const cJSON *owner, const ch
     json_map_set_str(pod, "apiVersion", "v1");
     json_map_set_str(pod, "kind", "Pod");
     cJSON *m = json_ensure_object(pod, "metadata");
-    cleanup_free char *prefix = mem_printf("%s-", meta_name(owner));
+    enum { LONGEST_NAME = 253 };
+    cleanup_free char *prefix = mem_printf(strlen(meta_name(owner)) < LONGEST_NAME ? "%s-" : "%s", meta_name(owner));
     json_map_set_str(m, "generateName", prefix);
     json_map_set_str(m, "namespace", meta_ns(owner));
     static const char *const copied[] = {"labels", "annotations", "finalizers"};
@@ -218,18 +217,6 @@ cJSON *pod_from_any_template(const cJSON *template, const cJSON *owner, const ch
     const cJSON *spec = json_get(template, "spec");
     json_map_set(pod, "spec", spec ? json_dup(spec) : cJSON_CreateObject());
     return pod;
-}
-
-char *name_generate(const char *prefix)
-{
-    /* Kubernetes' names.SimpleNameGenerator: at most 63 characters, of which five are random. */
-    unsigned char random[5];
-    if (getrandom(random, sizeof(random), 0) != (ssize_t)sizeof(random))
-        memset(random, (int)(time_now_micros() & 0xff), sizeof(random));
-    char suffix[6] = {0};
-    for (size_t i = 0; i < sizeof(random); i++)
-        suffix[i] = safe_alphabet[random[i] % (sizeof(safe_alphabet) - 1)];
-    return mem_printf("%.58s%s", prefix, suffix);
 }
 
 /* --- pod templates --- */

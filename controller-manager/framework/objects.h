@@ -59,9 +59,6 @@ cJSON *pod_from_template(const cJSON *owner, const char *api_version, const char
 /* The same from a template that the owner has or had. */
 cJSON *pod_from_any_template(const cJSON *template, const cJSON *owner, const char *api_version,
                              const char *kind);
-/* A name that generateName would give: prefix (cut to fit) plus five random characters. Caller
- * frees. */
-char *name_generate(const char *prefix);
 
 /* --- pod templates --- */
 /* Deterministic, of "safe" characters that make no words; collision_count < 0: none. Caller frees.

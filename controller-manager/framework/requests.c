@@ -1,10 +1,9 @@
 /* The controllers' common writes: status, finalizers and pods. They start from cached objects, so
  * each change or deletion carries the resourceVersion or the uid and cannot hit a successor of the
- * same name. Only the creation of a pod is retried here; other failures go back to the caller. */
+ * same name. Nothing is retried here; failures go back to the caller. */
 #include "controller-manager/framework/requests.h"
 #include <string.h>
 #include <time.h>
-#include "common/base/backoff.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -87,58 +86,6 @@ bool refused_by_namespace_end(const struct error *e)
 bool outcome_unknown(const struct error *e)
 {
     return e && (e->code == 0 || e->code == 500 || e->code == 503 || e->code == 504);
-}
-
-/* Puts the pod's generateName in the place of its random name. Equal failures then have equal
- * messages, so that one event counts them. */
-static void hide_random_name(struct error *e, const cJSON *pod)
-{
-    const char *name = meta_name(pod), *rest = e->message;
-    struct buf message = {0};
-    for (const char *at; (at = strstr(rest, name)); rest = at + strlen(name))
-        buf_printf(&message, "%.*s%s", (int)(at - rest), rest,
-                   json_str_or(pod, "metadata.generateName", ""));
-    buf_adds(&message, rest);
-    free(e->message);
-    e->message = buf_take(&message);
-}
-
-cJSON *create_pod(struct kube_client *c, cJSON *pod, struct error **err)
-{
-    enum { ATTEMPTS = 5 }; /* then the work queue retries, with a back-off */
-    cleanup_free char *collection = kube_path_new("v1", "pods", meta_ns(pod), NULL, NULL);
-    bool maybe_created = false;
-    for (int attempt = 0;; attempt++) {
-        if (!maybe_created) {
-            cleanup_free char *name = name_generate(json_str_or(pod, "metadata.generateName", ""));
-            json_set_str(pod, "metadata.name", name);
-        }
-        cleanup_error struct error *e = NULL;
-        cJSON *created = kube_create(c, collection, pod, &e);
-        if (created)
-            return created;
-        if (kube_error_is(e, "AlreadyExists") && attempt < ATTEMPTS) {
-            if (!maybe_created)
-                continue; /* a random name met another one */
-            cleanup_free char *path =
-                kube_path_new("v1", "pods", meta_ns(pod), meta_name(pod), NULL);
-            cleanup_error struct error *get_error = NULL;
-            cleanup_json cJSON *existing = get_or_list(c, path, &get_error);
-            const char *theirs = controller_uid(existing), *ours = controller_uid(pod);
-            if (existing && theirs && ours && strcmp(theirs, ours) == 0)
-                return json_dup(existing);
-            maybe_created = !existing && outcome_unknown(get_error);
-            continue;
-        }
-        if (!outcome_unknown(e) || attempt == ATTEMPTS) {
-            hide_random_name(e, pod);
-            error_move(err, e);
-            e = NULL;
-            return NULL;
-        }
-        maybe_created = true;
-        time_sleep_ms(backoff_delay(20, INT64_MAX, attempt));
-    }
 }
 
 bool patch_pod_condition(struct kube_client *c, const cJSON *pod, const char *phase,

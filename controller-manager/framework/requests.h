@@ -25,10 +25,6 @@ bool write_settled(bool done, struct error **e, const char *fine, struct error *
 bool refused_by_namespace_end(const struct error *e);
 /* Nobody knows whether the write was done. */
 bool outcome_unknown(const struct error *e);
-/* Creates a pod under a name of ours, so that a lost answer is no lost pod: the same name is tried
- * again, and what exists under it already is recognized by its controller. pod: metadata.name is
- * set here. Returns the pod as stored, or NULL. */
-cJSON *create_pod(struct kube_client *c, cJSON *pod, struct error **err);
 /* Writes a condition of a pod's status (and its phase unless NULL) on the version that is known.
  * True if the pod is gone. */
 bool patch_pod_condition(struct kube_client *c, const cJSON *pod, const char *phase,

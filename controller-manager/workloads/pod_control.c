@@ -2,25 +2,43 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/framework/pod_index.h"
 #include "controller-manager/framework/requests.h"
 
-bool pod_control_create(const struct pod_control *p, cJSON *pod, struct error **err)
+/* The pod's name is not known, so the next sync first lists all that its owner selects. */
+static void expect_unnamed_pod(const struct pod_control *p, const cJSON *pod, const struct error *e)
 {
+    enum { IN_FLIGHT_MS = 1000 };
+    const cJSON *json = json_path(p->owner->json, "spec.selector");
+    bool is_map = same_text(json_str_or(controller_ref(pod), "kind", ""), "ReplicationController");
+    struct label_selector *selector =
+        is_map ? label_selector_from_map(json) : label_selector_from_json(json, NULL);
+    cleanup_free char *text = selector ? label_selector_text(selector) : NULL;
+    label_selector_free(selector);
+    cleanup_buf struct buf path = {0};
+    kube_path(&path, "v1", "pods", meta_ns(pod), NULL, NULL);
+    kube_query(&path, "labelSelector", text);
+    bool may_still_run = e->code == 0 || e->code == 504;
+    expectations_maybe_generated(p->expectations, p->owner->key, p->client, path.data,
+                                 may_still_run ? IN_FLIGHT_MS : 0);
+}
+
+bool pod_control_create(const struct pod_control *p, const cJSON *pod, struct error **err)
+{
+    cleanup_free char *collection = kube_path_new("v1", "pods", meta_ns(pod), NULL, NULL);
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *created = create_pod(p->client, pod, &e);
+    cleanup_json cJSON *created = kube_create(p->client, collection, pod, &e);
     if (created) {
         expectations_wrote(p->expectations, p->owner->key, meta_version(created));
         recorder_event(p->recorder, p->owner->json, "Normal", "SuccessfulCreate", "Created pod: %s",
                        meta_name(created));
         return true;
     }
-    if (outcome_unknown(e)) {
-        cleanup_free char *path = kube_path_new("v1", "pods", meta_ns(pod), meta_name(pod), NULL);
-        expectations_maybe_created(p->expectations, p->owner->key, p->client, path);
-    }
+    if (outcome_unknown(e))
+        expect_unnamed_pod(p, pod, e);
     if (!refused_by_namespace_end(e))
         recorder_event(p->recorder, p->owner->json, "Warning", "FailedCreate", "Error creating: %s",
                        error_message(e));

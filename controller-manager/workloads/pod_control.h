@@ -13,8 +13,8 @@ struct pod_control {
     struct expectations *expectations; /* kept under the owner's key */
     const struct kube_object *owner;
 };
-/* pod: from pod_from_template; gets its name here. */
-bool pod_control_create(const struct pod_control *p, cJSON *pod, struct error **err);
+/* pod: from pod_from_template; the API server generates its name. */
+bool pod_control_create(const struct pod_control *p, const cJSON *pod, struct error **err);
 bool pod_control_delete(const struct pod_control *p, const cJSON *pod, struct error **err);
 
 /* Queues whom a pod's change concerns: the owner that it had, the one that it has, and those that

@@ -170,12 +170,16 @@ static void cluster_replace(struct fake_api *a, struct fake_object *o, cJSON *js
     cluster_changed(a, o);
 }
 
+/* So many of the next pods are created, but answered with an error. */
+static atomic_int cluster_lost_pod_answers;
+
 static void cluster_create(struct fake_api *a, struct httpd_request *r, const struct fake_path *p,
                            cJSON *body)
 {
     cleanup_free char *name = mem_strdup(json_str(body, "metadata.name"));
     if (!name)
-        name = name_generate(json_str_or(body, "metadata.generateName", "x-"));
+        name = mem_printf("%.58s%05lld", json_str_or(body, "metadata.generateName", "x-"),
+                          (long long)a->rv);
     if (fake_find(a, p->collection, p->ns, name)) {
         fake_status(r, 409, "AlreadyExists", "already exists");
         return;
@@ -191,7 +195,13 @@ static void cluster_create(struct fake_api *a, struct httpd_request *r, const st
     json_set_int(copy, "metadata.generation", 1);
     if (!strcmp(p->collection, "v1/pods"))
         json_set_str(copy, "status.phase", "Pending");
-    fake_reply(r, 201, fake_insert(a, p->collection, p->ns, copy)->json);
+    const cJSON *created = fake_insert(a, p->collection, p->ns, copy)->json;
+    if (!strcmp(p->collection, "v1/pods") && cluster_lost_pod_answers > 0) {
+        cluster_lost_pod_answers--;
+        fake_status(r, 500, "InternalError", "the store did not answer");
+        return;
+    }
+    fake_reply(r, 201, created);
 }
 
 /* Of strategic merge patches what controllers use: values to be taken out of the finalizers. */

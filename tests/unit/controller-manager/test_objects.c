@@ -34,14 +34,15 @@ START_TEST(template_hash_is_deterministic_and_safe)
 }
 END_TEST
 
-START_TEST(generated_names)
+START_TEST(the_longest_name_gets_no_dash)
 {
-    cleanup_free char *a = name_generate("web-"), *b = name_generate("web-");
-    ck_assert_uint_eq(strlen(a), 9);
-    ck_assert_str_ne(a, b);
-    cleanup_free char *c =
-        name_generate("a123456789b123456789c123456789d123456789e123456789f123456789g123456789");
-    ck_assert_uint_eq(strlen(c), 63);
+    for (int length = 252; length <= 253; length++) {
+        cleanup_json cJSON *owner = cJSON_CreateObject();
+        cleanup_free char *name = mem_printf("%0*d", length, 0);
+        json_set_str(owner, "metadata.name", name);
+        cleanup_json cJSON *pod = pod_from_template(owner, "apps/v1", "ReplicaSet");
+        ck_assert_uint_eq(strlen(json_str(pod, "metadata.generateName")), 253);
+    }
 }
 END_TEST
 
@@ -147,7 +148,7 @@ int main(void)
     Suite *s = suite_create("objects");
     TCase *t = tcase_create("objects");
     tcase_add_test(t, template_hash_is_deterministic_and_safe);
-    tcase_add_test(t, generated_names);
+    tcase_add_test(t, the_longest_name_gets_no_dash);
     tcase_add_test(t, percentages);
     tcase_add_test(t, deletion_takes_what_costs_least);
     tcase_add_test(t, availability_needs_its_time);
