@@ -45,7 +45,8 @@ struct jobs {
     struct recorder *recorder;
     struct expectations *pod_writes, *job_writes;
     pthread_mutex_t lock;
-    struct strmap failures; /* the Job's uid -> struct failures */
+    struct strmap failures;  /* the Job's uid -> struct failures */
+    struct strmap postponed; /* the Job's uid -> until when, in monotonic ms */
 };
 
 /* One look at one Job. */
@@ -102,6 +103,7 @@ static void forget_job(struct jobs *s, const char *key, const char *uid)
     expectations_forget(s->job_writes, key);
     pthread_mutex_lock(&s->lock);
     free(strmap_remove(&s->failures, uid));
+    strmap_remove(&s->postponed, uid);
     pthread_mutex_unlock(&s->lock);
 }
 
@@ -151,6 +153,26 @@ static void keep_failures(const struct look *x, struct failures f)
     pthread_mutex_lock(&x->jobs->lock);
     free(strmap_put(&x->jobs->failures, x->job->uid, mem_dup(&f, sizeof(f))));
     pthread_mutex_unlock(&x->jobs->lock);
+}
+
+/* Kubernetes syncs a Job a second after its pods change, so a pod that succeeds within that second
+ * never counts as failed. We wait only where that can decide the outcome. */
+static bool postpone_failure(const struct look *x)
+{
+    enum { PATIENCE_MS = 1000 };
+    bool is_provisional = job_failure_is_provisional(&x->state);
+    int64_t now = time_monotonic_ms();
+    pthread_mutex_lock(&x->jobs->lock);
+    struct strmap *postponed = &x->jobs->postponed;
+    int64_t until = is_provisional ? strmap_number(postponed, x->job->uid, now + PATIENCE_MS) : now;
+    if (until > now)
+        strmap_at(postponed, x->job->uid)->number = until;
+    else
+        strmap_remove(postponed, x->job->uid);
+    pthread_mutex_unlock(&x->jobs->lock);
+    if (until > now)
+        workqueue_add_after(x->c->queue, x->job->key, until - now);
+    return until > now;
 }
 
 /* --- pods: created, deleted, let go --- */
@@ -460,7 +482,7 @@ static bool sync_job(struct controller *c, const char *key, struct error **err)
                                  .owner = job},
                      .now = time_now_seconds()};
     job_state_read(&x.state, job->json, &pods);
-    bool done = look_at_pods(&x, err);
+    bool done = postpone_failure(&x) || look_at_pods(&x, err);
     job_state_clear(&x.state);
     return done;
 }
@@ -487,6 +509,7 @@ static void free_jobs(struct controller *c)
     expectations_free(s->pod_writes);
     expectations_free(s->job_writes);
     strmap_clear(&s->failures, free);
+    strmap_clear(&s->postponed, NULL);
     pthread_mutex_destroy(&s->lock);
     free(s);
 }

@@ -87,6 +87,17 @@ void job_end_find(const struct job_state *s, int64_t now, struct job_end *end)
         *end = (struct job_end){"SuccessCriteriaMet", "SuccessPolicy", message, message};
 }
 
+bool job_failure_is_provisional(const struct job_state *s)
+{
+    struct job_end end;
+    if (already_ending(s, &end))
+        return false;
+    for (const struct job_pod *p = s->pods; p < s->pods + s->count; p++)
+        if (p->terminating && p->failed && p->tracked && p->record == NOT_RECORDED)
+            return true;
+    return restarted_too_often(s, json_int(s->spec, "backoffLimit", 6));
+}
+
 void job_end_if_complete(const struct job_state *s, struct job_end *end)
 {
     /* Without a number of completions any pod's success tells that the work is done; the others

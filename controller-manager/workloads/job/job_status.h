@@ -13,6 +13,9 @@ struct job_end {
  * job_end_if_complete. */
 void job_end_find(const struct job_state *s, int64_t now, struct job_end *end);
 void job_end_if_complete(const struct job_state *s, struct job_end *end);
+/* Whether a failure would be counted now for a pod that has not ended, and so may still succeed: it
+ * is being deleted, or its containers were restarted too often. */
+bool job_failure_is_provisional(const struct job_state *s);
 void job_end_clear(struct job_end *e);
 #define cleanup_job_end __attribute__((cleanup(job_end_clear)))
 

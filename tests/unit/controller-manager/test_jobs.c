@@ -364,6 +364,28 @@ START_TEST(pods_are_replaced_when_they_have_ended)
 }
 END_TEST
 
+static enum fate evict(const cJSON *pod)
+{
+    (void)pod;
+    return IS_EVICTED;
+}
+
+START_TEST(an_evicted_pod_that_succeeds_at_once_has_not_failed)
+{
+    struct cluster *c = begin("job-controller", "\"completions\":1,\"backoffLimit\":0");
+    with_fate(c, run_only, status_is(c, "j", "active 1 ready 1"));
+    cleanup_json cJSON *pod = cluster_find(c, "v1/pods", NULL, NULL);
+    round_of_kubelets(c, evict);
+    cluster_wait_seen(c, "pods");
+    time_sleep_ms(50);
+    if (_i)
+        fake_change(c->api, "v1/pods", "x", meta_name(pod),
+                    "{\"status\":{\"phase\":\"Succeeded\"}}");
+    fake_eventually(status_is(c, "j", _i ? "succeeded 1" : "terminating 1 failed 1"));
+    cluster_free(c);
+}
+END_TEST
+
 /* --- whose pods are whose --- */
 
 START_TEST(pods_without_an_owner)
@@ -487,6 +509,7 @@ int main(void)
     tcase_add_test(t, a_pod_that_lost_its_finalizer_is_counted);
     tcase_add_loop_test(t, how_jobs_end, 0, ARRAY_LEN(ends));
     tcase_add_test(t, pods_are_replaced_when_they_have_ended);
+    tcase_add_loop_test(t, an_evicted_pod_that_succeeds_at_once_has_not_failed, 0, 2);
     tcase_add_test(t, pods_without_an_owner);
     tcase_add_test(t, jobs_of_others_and_jobs_that_are_over);
     tcase_add_loop_test(t, every_pod_counts_once, 0, 40);
