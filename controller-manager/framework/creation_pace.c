@@ -1,6 +1,7 @@
-/* Each owner has a leaky bucket, which a new generation of its spec empties. The allowance lets a
- * workload replace all its pods several times over, so that only a loop reaches it. It follows the
- * number that the owner has had, because the number in its spec may never be reached. */
+/* Each owner has a leaky bucket, which a new generation of its spec empties, and so does the
+ * success of a Job's pod. The allowance lets a workload replace all its pods several times over, so
+ * that only a loop reaches it. It follows the number that the owner has had, because the number in
+ * its spec may never be reached. */
 #include "controller-manager/framework/creation_pace.h"
 #include <pthread.h>
 #include <sys/param.h>
@@ -14,10 +15,11 @@ enum {
     ALLOWANCE = 100,
     ALLOWANCE_PER_OBJECT = 3,
     REPLACE_ALL_MS = 30000, /* beyond the allowance, but at least one object a second */
+    FASTEST_MS = 50,        /* and at most the 20 that Kubernetes' client limit allows */
 };
 
 struct bucket {
-    int64_t generation, most_objects;
+    int64_t progress, most_objects;
     double each_ms;             /* in which one creation leaks out */
     double empty_ms, resume_ms; /* monotonic times */
     bool is_reported;
@@ -43,11 +45,16 @@ void creation_pace_free(struct creation_pace *pace)
     free(pace);
 }
 
+static int64_t progress_of(const cJSON *owner)
+{
+    return meta_generation(owner) + json_int(owner, "status.succeeded", 0);
+}
+
 bool creation_pace_defers(struct controller *c, const struct kube_object *owner)
 {
     pthread_mutex_lock(&c->creations->lock);
     const struct bucket *bucket = strmap_get(&c->creations->buckets, owner->uid);
-    bool applies = bucket && bucket->generation == meta_generation(owner->json);
+    bool applies = bucket && bucket->progress == progress_of(owner->json);
     int64_t wait_ms = applies ? (int64_t)bucket->resume_ms - time_monotonic_ms() : 0;
     pthread_mutex_unlock(&c->creations->lock);
     if (wait_ms > 0)
@@ -68,15 +75,15 @@ static void remove_empty_buckets(struct creation_pace *pace, double now)
 }
 
 /* Returns true when the bucket overflows for the first time. */
-static bool fill(struct bucket *bucket, int64_t generation, int64_t created, int64_t existing,
+static bool fill(struct bucket *bucket, int64_t progress, int64_t created, int64_t existing,
                  double now)
 {
-    if (bucket->generation != generation || bucket->empty_ms <= now)
-        *bucket = (struct bucket){.generation = generation, .each_ms = 1000, .empty_ms = now};
+    if (bucket->progress != progress || bucket->empty_ms <= now)
+        *bucket = (struct bucket){.progress = progress, .each_ms = 1000, .empty_ms = now};
     double level = (bucket->empty_ms - now) / bucket->each_ms + (double)created;
     bucket->most_objects = MAX(bucket->most_objects, existing + created);
     double objects = (double)bucket->most_objects;
-    bucket->each_ms = MIN(REPLACE_ALL_MS / objects, 1000);
+    bucket->each_ms = MAX(MIN(REPLACE_ALL_MS / objects, 1000), FASTEST_MS);
     bucket->empty_ms = now + level * bucket->each_ms;
     bucket->resume_ms =
         bucket->empty_ms - (ALLOWANCE + ALLOWANCE_PER_OBJECT * objects) * bucket->each_ms;
@@ -96,7 +103,7 @@ void creation_pace_count(struct controller *c, struct recorder *recorder, const 
     struct strmap_entry *entry = strmap_at(&c->creations->buckets, meta_uid(owner));
     if (!entry->value)
         entry->value = mem_alloc(sizeof(struct bucket));
-    bool has_overflowed = fill(entry->value, meta_generation(owner), created, existing, now);
+    bool has_overflowed = fill(entry->value, progress_of(owner), created, existing, now);
     pthread_mutex_unlock(&c->creations->lock);
     if (has_overflowed)
         recorder_event(recorder, owner, "Warning", "ReplacedTooOften",

@@ -6,7 +6,7 @@
 struct creation_pace *creation_pace_new(void);
 void creation_pace_free(struct creation_pace *pace);
 
-/* Call it before a sync. If it returns true, skip the sync; the key is queued for later. */
+/* Call it before creating anything. If it returns true, do not; the key is queued for later. */
 bool creation_pace_defers(struct controller *c, const struct kube_object *owner);
 /* Call it after `created` objects were created for an owner that had `existing` before. */
 void creation_pace_count(struct controller *c, struct recorder *recorder, const cJSON *owner,

@@ -119,7 +119,7 @@ static bool apply_changes(struct look *x, const struct daemon_changes *changes, 
     const struct daemon_sets *s = x->c->state;
     int created = run_slow_start(no_more_than_burst(changes->create_count), create_one, x, &e);
     creation_pace_count(x->c, s->recorder, x->set->json, created,
-                        (int64_t)informer_count_by_index(s->nodes, "namespace", ""));
+                        json_int(x->set->json, "status.desiredNumberScheduled", 0));
     if (refused_by_namespace_end(e)) {
         error_free(e);
         e = NULL;

@@ -13,6 +13,7 @@
 #include "common/base/timefmt.h"
 #include "controller-manager/framework/claim.h"
 #include "controller-manager/framework/controller.h"
+#include "controller-manager/framework/creation_pace.h"
 #include "controller-manager/workloads/job/job_backoff.h"
 #include "controller-manager/workloads/job/job_pods.h"
 #include "controller-manager/workloads/job/job_status.h"
@@ -298,7 +299,7 @@ static bool create_missing(struct look *x, int64_t missing, struct failures f, s
         count = keep_due_indexes(x, indexes, count, &wait);
     if (wait)
         workqueue_add_after(x->c->queue, x->job->key, wait);
-    if (!count)
+    if (!count || creation_pace_defers(x->c, x->job))
         return true;
     if (clock_is_far_ahead(f.last, x->now))
         recorder_event(x->jobs->recorder, x->job->json, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
@@ -307,7 +308,9 @@ static bool create_missing(struct look *x, int64_t missing, struct failures f, s
     struct creation n = {.x = x, .indexes = indexes};
     cleanup_error struct error *e = NULL;
     log_debug(2, "Too few pods", "job", x->job->key, "creating", log_int((long long)count));
-    s->active += run_slow_start((int)count, create_one, &n, &e);
+    int created = run_slow_start((int)count, create_one, &n, &e);
+    creation_pace_count(x->c, x->jobs->recorder, x->job->json, created, s->active);
+    s->active += created;
     return write_settled(!e || refused_by_namespace_end(e), &e, NULL, err);
 }
 
