@@ -8,7 +8,6 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -86,20 +85,10 @@ static bool item_of(struct gc *gc, const char *uid, struct item *out)
 
 /* --- where an object lives --- */
 
-/* With the lock held. An owner reference may give the kind in lower case. */
-static const struct api_resource *resource_of(struct gc *gc, const char *api_version, const char *kind)
-{
-    const struct api_resource *found = api_resource_of_kind(&gc->resources, api_version, kind);
-    for (size_t i = 0; !found && !strpbrk(kind, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") && i < gc->resources.count; i++)
-        if (strcasecmp(gc->resources.items[i].kind, kind) == 0)
-            found = api_resource_of_kind(&gc->resources, api_version, gc->resources.items[i].kind);
-    return found;
-}
-
 static bool is_kind_known(struct gc *gc, const char *api_version, const char *kind)
 {
     pthread_mutex_lock(&gc->lock);
-    bool is_known = resource_of(gc, api_version, kind) != NULL;
+    bool is_known = api_resource_of_kind(&gc->resources, api_version, kind) != NULL;
     pthread_mutex_unlock(&gc->lock);
     return is_known;
 }
@@ -111,7 +100,7 @@ static char *path_of(struct gc *gc, const struct item *item, bool *namespaced)
 {
     char *path = NULL;
     pthread_mutex_lock(&gc->lock);
-    const struct api_resource *r = resource_of(gc, item->api_version, item->kind);
+    const struct api_resource *r = api_resource_of_kind(&gc->resources, item->api_version, item->kind);
     const char *api_version = r && !item->is_virtual ? r->api_version : item->api_version;
     if (r && api_resource_is_served(&gc->resources, api_version, r->resource)) {
         path = kube_path_new(api_version, r->resource, r->namespaced ? item->ns : NULL, item->name, NULL);
@@ -481,7 +470,7 @@ static void on_object(void *userdata, enum informer_event event, const struct ku
 
 static bool followed(const struct api_resource *r)
 {
-    return r->can_delete && r->can_list && r->can_watch && strcmp(r->resource, "events") != 0;
+    return r->can_delete && r->can_list && r->can_watch && !api_resource_is_events(r);
 }
 
 static bool same_resource(const char *api_version, const char *resource,

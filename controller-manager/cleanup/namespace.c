@@ -221,13 +221,12 @@ static void empty_namespace(struct pass *p)
         return; /* what pods may need while they end stays until they have */
     for (size_t i = 0; i < resources.count; i++) {
         const struct api_resource *r = &resources.items[i];
-        bool events = strcmp(r->resource, "events") == 0;
-        if (deletable(r) && !is_pods(r) && !events)
+        if (deletable(r) && !is_pods(r) && !api_resource_is_events(r))
             empty_resource(p, r);
     }
     /* Last, because the removal of the rest makes events. */
     for (size_t i = 0; i < resources.count; i++)
-        if (deletable(&resources.items[i]) && strcmp(resources.items[i].resource, "events") == 0)
+        if (deletable(&resources.items[i]) && api_resource_is_events(&resources.items[i]))
             empty_resource(p, &resources.items[i]);
 }
 

@@ -4,6 +4,7 @@
 #include "controller-manager/framework/discovery.h"
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -156,15 +157,21 @@ bool api_resource_is_served(const struct api_resources *r, const char *api_versi
     return strmap_has(&r->served, key);
 }
 
+bool api_resource_is_events(const struct api_resource *r)
+{
+    return !strcmp(r->resource, "events") && (!*r->group || !strcmp(r->group, "events.k8s.io"));
+}
+
 const struct api_resource *api_resource_of_kind(const struct api_resources *r,
                                                 const char *api_version, const char *kind)
 {
     const char *slash = strchr(api_version, '/');
     size_t n = slash ? (size_t)(slash - api_version) : 0;
     const struct api_resource *same_group = NULL;
+    bool is_lower_case = !strpbrk(kind, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
     for (size_t i = 0; i < r->count; i++) {
         const struct api_resource *x = &r->items[i];
-        if (strcmp(x->kind, kind) != 0)
+        if ((is_lower_case ? strcasecmp : strcmp)(x->kind, kind) != 0)
             continue;
         if (strcmp(x->api_version, api_version) == 0)
             return x;

@@ -38,6 +38,10 @@ const struct api_resources *discovery_recall(struct discovery *d, struct kube_cl
 /* Whether discovery lists the resource in exactly this version. */
 bool api_resource_is_served(const struct api_resources *r, const char *api_version,
                             const char *resource);
-/* By kind, of this very version or else of the same group; NULL if none. */
+/* Whether these are Kubernetes' own Events, and not a custom resource of the same name. */
+bool api_resource_is_events(const struct api_resource *r);
+/* By kind, which may be in lower case, of this very version or else of the same group; NULL if
+ * none.
+ */
 const struct api_resource *api_resource_of_kind(const struct api_resources *r,
                                                 const char *api_version, const char *kind);
