@@ -81,6 +81,8 @@ static int64_t scale_of(struct controller *c, const cJSON *pod, const cJSON *ref
     if (kube_error_is(e, "NotFound") && !is_object_gone(e))
         error_setf(err, "%s%s%s does not implement the scale subresource", r->resource,
                    *r->group ? "." : "", r->group);
+    else if (e && !kube_error_is(e, "NotFound"))
+        error_setf(err, "%s", error_message(e));
     else
         error_setf(err, "found no controllers for pod \"%s\"", meta_name(pod));
     return -1;
