@@ -22,12 +22,21 @@ enum { LONGEST_PREFIX = 223 }; /* of a revision's name, whose last part is a has
 
 /* --- what feeds the queue --- */
 
+static bool is_of_present_statefulset(const struct history *h, const cJSON *revision)
+{
+    struct informer *owners =
+        manager_find_informer(h->controller->manager, API_VERSION, h->resource);
+    cleanup_object struct kube_object *owner = known_controller(owners, "StatefulSet", revision);
+    return owner != NULL;
+}
+
 static void on_revision(void *userdata, enum informer_event event, const struct kube_object *old,
                         const struct kube_object *new_object)
 {
     const struct history *h = userdata;
     const struct kube_object *states[] = {old, new_object};
-    (void)event;
+    if (event == INFORMER_DELETED && is_of_present_statefulset(h, old->json))
+        return; /* as in Kubernetes, the next sync notices it */
     /* By the owner's name alone: its successor of the same name may adopt what it left behind. */
     for (size_t i = 0; i < ARRAY_LEN(states); i++) {
         const cJSON *ref = states[i] ? controller_ref(states[i]->json) : NULL;

@@ -339,6 +339,8 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
         json_equal_at(old->json, new_object->json, "spec.taints"))
         return;
     daemon_progress_touch(s->progress, NULL, (new_object ? new_object : old)->name);
+    if (event == INFORMER_DELETED)
+        return; /* as in Kubernetes, its pods stay for a while, in case it registers again */
     cleanup_objects struct kube_object_list sets = {0};
     informer_list(s->sets, &sets);
     for (size_t i = 0; i < sets.count; i++)
