@@ -182,7 +182,7 @@ int64_t pod_available_in(const cJSON *pod, int64_t min_ready_seconds, int64_t no
         return 0;
     int64_t since = json_time(c, "lastTransitionTime", now);
     int64_t left = since + min_ready_seconds - now;
-    return left > 0 && !clock_is_far_ahead(since, now) ? left : 0;
+    return left > 0 ? left : 0;
 }
 
 bool pod_available(const cJSON *pod, int64_t min_ready_seconds, int64_t now)

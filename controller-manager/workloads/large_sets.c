@@ -4,7 +4,6 @@
 #include "controller-manager/workloads/large_sets.h"
 #include <pthread.h>
 #include <string.h>
-#include "common/linux/clock_jump.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
 #include "common/base/timefmt.h"
@@ -140,7 +139,7 @@ struct availability large_sets_availability(struct large_sets *sets,
     }
     STRMAP_EACH (pod, &set->waiting) {
         int64_t seconds = pod->number - now;
-        if (seconds <= 0 || clock_is_far_ahead(pod->number - min_ready_seconds, now)) {
+        if (seconds <= 0) {
             strmap_add(&set->available, pod->key);
             strmap_remove(&set->waiting, pod->key);
         } else if (!result.next_seconds || seconds < result.next_seconds) {

@@ -114,6 +114,7 @@ START_TEST(availability_needs_its_time)
     ck_assert(!pod_available(p, 10, since + 9));
     ck_assert_int_eq(pod_available_in(p, 10, since + 4), 6);
     ck_assert(pod_available(p, 10, since + 10));
+    ck_assert_int_eq(pod_available_in(p, 10, since - 3600), 3610);
     json_set(p, "status.conditions", cJSON_CreateArray());
     ck_assert_int_eq(pod_available_in(p, 0, since), -1);
 }
