@@ -11,12 +11,12 @@
 #include "common/json/json_find.h"
 #include "controller-manager/framework/objects.h"
 
-/* "-3" at the end of a name: its place, and the number. As printed only: "-03" is another name. */
+/* "-3" at the end of a name: its place, and the number. As in Kubernetes, "-03" is 3 too. */
 static const char *ordinal_suffix(const char *name, int64_t *ordinal)
 {
     const char *dash = strrchr(name, '-');
     size_t digits = dash ? strspn(dash + 1, "0123456789") : 0;
-    if (!digits || dash == name || dash[1 + digits] || (dash[1] == '0' && digits > 1))
+    if (!digits || dash == name || dash[1 + digits])
         return NULL;
     errno = 0;
     long long n = strtoll(dash + 1, NULL, 10);
@@ -64,7 +64,8 @@ const char *stateful_revision(const cJSON *pod)
 bool stateful_pod_conforms(const cJSON *set, const cJSON *pod, int64_t ordinal)
 {
     const char *name = json_map_str(meta_labels(pod), POD_NAME_LABEL);
-    if (!name || strcmp(name, meta_name(pod)) != 0)
+    cleanup_free char *wanted = mem_printf("%s-%lld", meta_name(set), (long long)ordinal);
+    if (!name || strcmp(name, meta_name(pod)) != 0 || strcmp(name, wanted) != 0)
         return false;
     const cJSON *t;
     cJSON_ArrayForEach (t, json_path(set, "spec.volumeClaimTemplates")) {
@@ -98,7 +99,9 @@ void stateful_pod_conform(const cJSON *set, cJSON *pod, int64_t ordinal)
 {
     cJSON *labels = json_ensure_object(pod, "metadata.labels");
     cleanup_free char *index = mem_printf("%lld", (long long)ordinal);
-    json_map_set_str(labels, POD_NAME_LABEL, meta_name(pod));
+    cleanup_free char *name = mem_printf("%s-%s", meta_name(set), index);
+    json_set_str(pod, "metadata.name", name);
+    json_map_set_str(labels, POD_NAME_LABEL, name);
     json_map_set_str(labels, POD_INDEX_LABEL, index);
     if (!stateful_pod_conforms(set, pod, ordinal))
         use_claims(set, pod, ordinal);
@@ -110,7 +113,6 @@ cJSON *stateful_pod_new(const cJSON *set, const cJSON *template, const char *rev
     cJSON *pod = pod_from_any_template(template, set, "apps/v1", "StatefulSet");
     cleanup_free char *name = mem_printf("%s-%lld", meta_name(set), (long long)ordinal);
     const char *service = json_str_or(set, "spec.serviceName", "");
-    json_set_str(pod, "metadata.name", name);
     json_set_str(pod, "spec.hostname", name);
     json_set_str(pod, "spec.subdomain", *service ? service : NULL);
     json_map_set_str(json_ensure_object(pod, "metadata.labels"), REVISION_LABEL, revision);
