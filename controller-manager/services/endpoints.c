@@ -96,9 +96,10 @@ static cJSON *wanted_subsets(const cJSON *service, const struct kube_object_list
         members[count++] = m;
         ready_count += m.ready;
     }
-    *over_capacity = count > MAX_ADDRESSES;
     cleanup_json cJSON *subsets = group_by_ports(service, members, count, ready_count);
-    return subsets_pack(subsets);
+    cJSON *packed = subsets_pack(subsets);
+    *over_capacity = subsets_truncate(packed, MAX_ADDRESSES) || count > MAX_ADDRESSES;
+    return packed;
 }
 
 static cJSON *wanted_labels(const cJSON *service)

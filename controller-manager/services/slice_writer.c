@@ -9,6 +9,7 @@
 #include "common/base/mem.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/framework/requests.h"
+#include "controller-manager/services/port_order.h"
 #include "controller-manager/services/service_changes.h"
 
 #define API "discovery.k8s.io/v1"
@@ -99,6 +100,7 @@ static cJSON *build_slice(const struct slice_writer *w, const struct slice_chang
     if (ch->endpoints) {
         json_map_set(slice, "endpoints", json_dup(ch->endpoints));
         json_map_set(slice, "ports", json_dup(ch->ports));
+        sort_slice_ports(json_get(slice, "ports"));
     }
     return slice;
 }

@@ -10,6 +10,7 @@
 #include "common/base/sort.h"
 #include "common/base/strmap.h"
 #include "controller-manager/framework/objects.h"
+#include "controller-manager/services/port_order.h"
 
 /* Equal addresses have the same entry of a map. */
 struct member {
@@ -189,6 +190,8 @@ cJSON *subsets_pack(const cJSON *subsets)
             p.result = NULL;
         }
     }
+    cJSON_ArrayForEach (subset, p.result)
+        sort_endpoints_ports(json_get(subset, "ports"));
     for (size_t i = 0; i < p.source_count; i++)
         free(p.sources[i].members);
     free(p.sources);
@@ -197,4 +200,46 @@ cJSON *subsets_pack(const cJSON *subsets)
     strmap_clear(&p.by_sources, NULL);
     strmap_clear(&p.by_addresses, NULL);
     return p.result;
+}
+
+static int count_addresses(const cJSON *subsets, const char *list)
+{
+    int count = 0;
+    const cJSON *subset;
+    cJSON_ArrayForEach (subset, subsets)
+        count += cJSON_GetArraySize(json_get(subset, list));
+    return count;
+}
+
+/* Returns how many of `most` are unused, or -1 if addresses were removed. */
+static int truncate_lists(cJSON *subsets, const char *list, int most)
+{
+    int total = count_addresses(subsets, list), left = most;
+    if (total <= most)
+        return most - total;
+    cJSON *subset;
+    cJSON_ArrayForEach (subset, subsets) {
+        cJSON *addresses = json_get(subset, list);
+        int size = cJSON_GetArraySize(addresses), share = (int)(((int64_t)size * most + total - 1) / total);
+        share = share < left ? share : left;
+        left -= share;
+        for (; size > share; size--)
+            cJSON_Delete(cJSON_DetachItemViaPointer(addresses, addresses->child->prev));
+        if (!share)
+            json_remove(subset, list);
+    }
+    return -1;
+}
+
+bool subsets_truncate(cJSON *subsets, int most)
+{
+    int left = truncate_lists(subsets, "addresses", most);
+    if (truncate_lists(subsets, "notReadyAddresses", left < 0 ? 0 : left) >= 0 && left >= 0)
+        return false;
+    for (cJSON *subset = subsets->child, *next; subset; subset = next) {
+        next = subset->next;
+        if (!json_get(subset, "addresses") && !json_get(subset, "notReadyAddresses"))
+            cJSON_Delete(cJSON_DetachItemViaPointer(subsets, subset)); /* the API would refuse it */
+    }
+    return true;
 }

@@ -197,6 +197,19 @@ START_TEST(subsets_are_packed_by_ports)
 }
 END_TEST
 
+START_TEST(an_address_counts_in_each_of_its_subsets)
+{
+    cleanup_json cJSON *subsets =
+        cJSON_Parse("[{\"addresses\":[1,2,3,4],\"notReadyAddresses\":[5]},{\"addresses\":[1,2]},{\"notReadyAddresses\":[5]}]");
+    ck_assert(!subsets_truncate(subsets, 8));
+    ck_assert(subsets_truncate(subsets, 7));
+    ck_assert_int_eq(cJSON_GetArraySize(subsets), 2);
+    ck_assert(subsets_truncate(subsets, 3));
+    cleanup_free char *text = json_text(subsets);
+    ck_assert_str_eq(text, "[{\"addresses\":[1,2]},{\"addresses\":[1]}]");
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("slices");
@@ -207,6 +220,7 @@ int main(void)
     tcase_add_test(t, a_change_of_readiness_writes_one_slice);
     tcase_add_test(t, other_ports_other_slices);
     tcase_add_test(t, subsets_are_packed_by_ports);
+    tcase_add_test(t, an_address_counts_in_each_of_its_subsets);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
