@@ -32,6 +32,8 @@ struct endpointslices {
     struct service_changes changes;
     pthread_mutex_t lock; /* of what follows */
     struct strmap topology; /* Service and family -> what its last event about topology said */
+    char *zone_cpus;        /* the text of topology_zone_cpus(); NULL: the nodes must be read again */
+    uint64_t zone_changes;
 };
 
 static bool ours(const cJSON *slice)
@@ -157,15 +159,35 @@ static void report_topology(struct endpointslices *s, const cJSON *service, cons
                        "%s, addressType: %s", now, family);
 }
 
-static void add_topology(struct endpointslices *s, const struct slice_writer *w,
-                         const cJSON *service, struct slice_endpoint *endpoints, size_t count)
+/* As in Kubernetes, a node's new size or role counts only from the next topology_node_changed(). */
+static cJSON *zone_cpus(struct endpointslices *s)
+{
+    pthread_mutex_lock(&s->lock);
+    uint64_t changes = s->zone_changes;
+    cJSON *cpus = s->zone_cpus ? json_parse(s->zone_cpus, strlen(s->zone_cpus), NULL) : NULL;
+    pthread_mutex_unlock(&s->lock);
+    if (cpus)
+        return cpus;
+    cleanup_objects struct kube_object_list nodes = {0};
+    informer_list(s->nodes, &nodes);
+    cpus = topology_zone_cpus(&nodes);
+    pthread_mutex_lock(&s->lock);
+    if (changes == s->zone_changes && !s->zone_cpus)
+        s->zone_cpus = json_text(cpus);
+    pthread_mutex_unlock(&s->lock);
+    return cpus;
+}
+
+static void add_topology(struct endpointslices *s, const struct slice_writer *w, const cJSON *service,
+                         const struct kube_object_list *slices, struct slice_endpoint *endpoints, size_t count)
 {
     bool wanted = topology_wanted(service);
     const char *why = NULL;
     if (wanted) {
-        cleanup_objects struct kube_object_list nodes = {0};
-        informer_list(s->nodes, &nodes);
-        why = topology_add_hints(&nodes, endpoints, count);
+        cleanup_json cJSON *cpus = zone_cpus(s);
+        struct json_list unchanged = slices_unchanged(w, slices, endpoints, count);
+        why = topology_add_hints(cpus, &unchanged, endpoints, count);
+        free(unchanged.items);
     } else {
         add_hints(service, endpoints, count);
     }
@@ -180,7 +202,7 @@ static bool reconcile_family(struct endpointslices *s, struct slice_writer *w, c
     cleanup_free struct slice_endpoint *wanted = mem_alloc((pods->count + 1) * sizeof(*wanted));
     cleanup_target_ports struct target_ports ports = target_ports_new(service, false);
     size_t count = wanted_endpoints(s, service, pods, w->family, &ports, wanted, nodes_missing);
-    add_topology(s, w, service, wanted, count);
+    add_topology(s, w, service, slices, wanted, count);
     return slices_write(w, slices, wanted, count, err);
 }
 
@@ -289,14 +311,13 @@ static uint64_t mark_of(struct endpointslices *s, const cJSON *service, const st
 static bool requeue_overloaded(struct controller *c)
 {
     struct endpointslices *s = c->state;
-    cleanup_objects struct kube_object_list services = {0}, nodes = {0};
+    cleanup_objects struct kube_object_list services = {0};
     informer_by_index(s->services, "topology", "", &services);
-    if (services.count)
-        informer_list(s->nodes, &nodes);
+    cleanup_json cJSON *cpus = services.count ? zone_cpus(s) : NULL;
     for (size_t i = 0; i < services.count; i++) {
         cleanup_objects struct kube_object_list slices = {0};
         informer_by_index(s->slices, "service", services.items[i]->key, &slices);
-        if (topology_needs_new_hints(&nodes, &slices, service_ip_family(services.items[i]->json, 0)))
+        if (topology_needs_new_hints(cpus, &slices, service_ip_family(services.items[i]->json, 0)))
             workqueue_add(c->queue, services.items[i]->key);
     }
     return true;
@@ -425,8 +446,14 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
     if (event == INFORMER_DELETED ||
         (old && !json_equal(json_get(meta_labels(old->json), ZONE_LABEL), json_get(meta_labels(new_object->json), ZONE_LABEL))))
         atomic_fetch_add(&s->changes.node_changes, 1);
-    if (topology_node_changed(old ? old->json : NULL, new_object ? new_object->json : NULL))
-        workqueue_add(c->queue, NODES_KEY);
+    if (!topology_node_changed(old ? old->json : NULL, new_object ? new_object->json : NULL))
+        return;
+    pthread_mutex_lock(&s->lock);
+    free(s->zone_cpus);
+    s->zone_cpus = NULL;
+    s->zone_changes++;
+    pthread_mutex_unlock(&s->lock);
+    workqueue_add(c->queue, NODES_KEY);
 }
 
 static void setup_endpoint_slices(struct controller *c)
@@ -453,6 +480,7 @@ static void free_endpoint_slices(struct controller *c)
     struct endpointslices *s = c->state;
     service_changes_clear(&s->changes);
     strmap_clear(&s->topology, free);
+    free(s->zone_cpus);
     expectations_free(s->expectations);
     pthread_mutex_destroy(&s->lock);
     free(s);

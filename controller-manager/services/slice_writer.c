@@ -178,17 +178,55 @@ static bool apply_change(struct slice_writer *w, const struct slice_change *ch, 
     return !ch->old || is_current(w, ch) || update_slice(w, ch, err);
 }
 
-bool slices_write(struct slice_writer *w, const struct kube_object_list *slices,
-                  struct slice_endpoint *wanted, size_t count, struct error **err)
+static const cJSON *without_hints(const cJSON *slice, cJSON *copies)
 {
-    cleanup_free const cJSON **existing = mem_alloc((slices->count + 1) * sizeof(*existing));
-    size_t existing_count = 0;
+    cJSON *copy = json_dup(slice), *endpoint;
+    cJSON_ArrayForEach (endpoint, json_get(copy, "endpoints"))
+        json_remove(endpoint, "hints");
+    cJSON_AddItemToArray(copies, copy);
+    return copy;
+}
+
+/* The caller frees the items. */
+static struct json_list slices_of_family(const struct slice_writer *w, const struct kube_object_list *slices)
+{
+    struct json_list found = {.items = mem_alloc((slices->count + 1) * sizeof(*found.items))};
     for (size_t i = 0; i < slices->count; i++)
         if (strcmp(json_str_or(slices->items[i]->json, "addressType", ""), w->family) == 0 &&
             (w->mirrored_annotations || !meta_deleting(slices->items[i]->json)))
-            existing[existing_count++] = slices->items[i]->json;
+            found.items[found.count++] = slices->items[i]->json;
+    return found;
+}
+
+struct json_list slices_unchanged(const struct slice_writer *w, const struct kube_object_list *slices,
+                                  const struct slice_endpoint *wanted, size_t count)
+{
+    struct json_list all = slices_of_family(w, slices);
+    cleanup_json cJSON *copies = cJSON_CreateArray();
+    cleanup_free const cJSON **bare = mem_alloc((all.count + 1) * sizeof(*bare));
+    for (size_t i = 0; i < all.count; i++)
+        bare[i] = without_hints(all.items[i], copies);
+    cleanup_slice_plan struct slice_plan plan = slices_plan(bare, all.count, wanted, count, MAX_ENDPOINTS_PER_SLICE);
+    size_t kept = 0;
+    for (size_t i = 0; i < all.count; i++)
+        for (const struct slice_change *ch = plan.changes; ch < plan.changes + plan.count; ch++)
+            if (ch->old == bare[i] && ch->action == SLICE_KEEP && is_current(w, ch))
+                all.items[kept++] = all.items[i];
+    all.count = kept;
+    return all;
+}
+
+bool slices_write(struct slice_writer *w, const struct kube_object_list *slices,
+                  struct slice_endpoint *wanted, size_t count, struct error **err)
+{
+    struct json_list all = slices_of_family(w, slices);
+    cleanup_free const cJSON **existing = all.items;
+    /* As in Kubernetes, hints that others have added to a mirrored slice stay until its next update. */
+    cleanup_json cJSON *copies = cJSON_CreateArray();
+    for (size_t i = 0; w->mirrored_annotations && i < all.count; i++)
+        existing[i] = without_hints(existing[i], copies);
     cleanup_slice_plan struct slice_plan plan =
-        slices_plan(existing, existing_count, wanted, count,
+        slices_plan(existing, all.count, wanted, count,
                     w->mirrored_annotations ? MAX_MIRRORED_PER_SLICE : MAX_ENDPOINTS_PER_SLICE);
     bool ok = true;
     for (size_t i = 0; ok && i < plan.count; i++)

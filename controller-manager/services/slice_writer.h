@@ -6,6 +6,7 @@
 #include "common/client/informer.h"
 #include "controller-manager/framework/claim.h"
 #include "controller-manager/framework/controller.h"
+#include "controller-manager/framework/objects.h"
 #include "controller-manager/services/slices.h"
 
 #define SLICE_SERVICE_LABEL "kubernetes.io/service-name"
@@ -38,3 +39,8 @@ bool slice_is_relabelled(const cJSON *old, const cJSON *slice);
 void slice_report_replacement(struct recorder *recorder, const cJSON *service, const cJSON *slice);
 bool slice_is_owned(const struct slice_writer *w, const cJSON *slice);
 bool slice_delete(struct slice_writer *w, const cJSON *slice, struct error **err);
+/* The slices that slices_write() would leave alone, apart from their hints. `wanted` has no hints
+ * yet. The caller frees the items. */
+struct json_list slices_unchanged(const struct slice_writer *w,
+                                  const struct kube_object_list *slices,
+                                  const struct slice_endpoint *wanted, size_t count);

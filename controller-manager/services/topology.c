@@ -9,7 +9,7 @@
 #include "common/base/mem.h"
 #include "common/base/sort.h"
 #include "common/api/quantity.h"
-#include "common/base/saturate.h"
+#include "common/base/strmap.h"
 #include "common/program/features.h"
 #include "controller-manager/framework/objects.h"
 
@@ -25,9 +25,10 @@
 
 struct zone {
     const char *name;
-    int64_t cpu;     /* thousandths, of its nodes */
+    double cpu;      /* thousandths, of its nodes */
     double desired;  /* endpoints: its share, and at least its minimum */
     size_t minimum;  /* with fewer, each of them would have too much */
+    size_t maximum;  /* with more, another zone would lack its minimum */
     size_t assigned; /* endpoints meant for it */
 };
 struct zones {
@@ -67,9 +68,8 @@ static int64_t node_cpu(const cJSON *node)
 
 bool topology_node_changed(const cJSON *old, const cJSON *new_node)
 {
-    bool had = old && node_counts(old), has = new_node && node_counts(new_node);
-    if (!had || !has)
-        return had != has;
+    if (!old || !new_node || condition_is(old, "Ready", "True") != condition_is(new_node, "Ready", "True"))
+        return true;
     const char *zone = node_zone(old), *other = node_zone(new_node);
     return (zone != NULL) != (other != NULL) || (zone && strcmp(zone, other) != 0);
 }
@@ -87,27 +87,36 @@ static int compare_zones(const void *a, const void *b)
     return strcmp(((const struct zone *)a)->name, ((const struct zone *)b)->name);
 }
 
-/* False: a node does not say where it is, or how large. */
-static bool sum_cpu_by_zone(const struct kube_object_list *nodes, struct zones *z)
+cJSON *topology_zone_cpus(const struct kube_object_list *nodes)
 {
-    z->all = mem_alloc((nodes->count + 1) * sizeof(*z->all));
+    cJSON *cpus = cJSON_CreateObject();
     for (size_t i = 0; i < nodes->count; i++) {
         const cJSON *node = nodes->items[i]->json;
         if (!node_counts(node))
             continue;
         const char *name = node_zone(node);
         int64_t cpu = node_cpu(node);
-        if (!name || cpu <= 0)
-            return false;
-        struct zone *zone = find_zone(z, name);
-        if (!zone) {
-            zone = &z->all[z->count++];
-            *zone = (struct zone){.name = name};
+        if (!name || cpu <= 0) {
+            cJSON_Delete(cpus);
+            return cJSON_CreateObject();
         }
-        zone->cpu = saturating_add(zone->cpu, cpu);
+        cJSON *sum = json_get(cpus, name);
+        if (sum)
+            sum->valuedouble += (double)cpu;
+        else
+            cJSON_AddNumberToObject(cpus, name, (double)cpu);
     }
-    array_sort(z->all, z->count, sizeof(*z->all), compare_zones);
-    return true;
+    return cpus;
+}
+
+static struct zones zones_of(const cJSON *cpus)
+{
+    struct zones z = {.all = mem_alloc(((size_t)cJSON_GetArraySize(cpus) + 1) * sizeof(*z.all))};
+    const cJSON *cpu;
+    cJSON_ArrayForEach (cpu, cpus)
+        z.all[z.count++] = (struct zone){.name = cpu->string, .cpu = cpu->valuedouble};
+    array_sort(z.all, z.count, sizeof(*z.all), compare_zones);
+    return z;
 }
 
 /* --- shares --- */
@@ -120,23 +129,25 @@ static size_t round_up(double value)
 
 static const char *compute_zone_shares(struct zones *z, size_t endpoints)
 {
-    int64_t cpu = 0;
+    double cpu = 0;
     size_t minimum = 0;
     if (z->count < 2)
         return FEW_NODES;
     if (z->count > endpoints)
         return FEW_ENDPOINTS;
     for (size_t i = 0; i < z->count; i++)
-        cpu = saturating_add(cpu, z->all[i].cpu);
+        cpu += z->all[i].cpu;
     for (size_t i = 0; i < z->count; i++) {
         struct zone *zone = &z->all[i];
-        double share = (double)zone->cpu / (double)cpu * (double)endpoints;
+        double share = zone->cpu / cpu * (double)endpoints;
         zone->minimum = round_up(share * (1 / (1 + OVERLOAD)));
         zone->desired = share > (double)zone->minimum ? share : (double)zone->minimum;
         minimum += zone->minimum;
     }
     if (minimum > endpoints)
         return OVERLOADED;
+    for (size_t i = 0; i < z->count; i++)
+        z->all[i].maximum = z->all[i].minimum + endpoints - minimum;
     return NULL;
 }
 
@@ -146,6 +157,7 @@ struct assignment {
     const cJSON *address;
     cJSON *endpoint;
     struct zone *zone; /* NULL: its own, which has no nodes that count */
+    bool is_kept;      /* it has that hint already, and its slice need not be written */
 };
 
 static int compare_assignments(const void *a, const void *b)
@@ -173,7 +185,7 @@ static void distribute(const struct zones *z, struct assignment *all, size_t cou
 {
     for (size_t i = 0; i < count; i++) {
         struct zone *own = find_zone(z, json_str(all[i].endpoint, "zone"));
-        if (own)
+        if (own && !all[i].is_kept)
             assign(&all[i], own);
     }
     for (;;) {
@@ -185,10 +197,36 @@ static void distribute(const struct zones *z, struct assignment *all, size_t cou
         double spare = surplus(from), missing = -surplus(to);
         if (spare < 0.5 || missing < 0.5 || (spare < 1 && missing < 1))
             return;
-        size_t i = count - 1;
-        while (all[i].zone != from)
+        size_t i = count;
+        while (i && (all[i - 1].zone != from || all[i - 1].is_kept))
             i--;
-        assign(&all[i], to);
+        struct assignment none = {.zone = from};
+        assign(i ? &all[i - 1] : &none, to);
+    }
+}
+
+static const char *hinted_zone(const cJSON *endpoint)
+{
+    return json_str(cJSON_GetArrayItem(json_path(endpoint, "hints.forZones"), 0), "name");
+}
+
+/* Takes over the hints of a slice that is otherwise unchanged, if they are within the limits. */
+static void keep_hints(const struct zones *z, const cJSON *slice, const struct strmap *by_address)
+{
+    cleanup_free size_t *added = mem_alloc(z->count * sizeof(*added));
+    const cJSON *endpoint;
+    cJSON_ArrayForEach (endpoint, json_get(slice, "endpoints")) {
+        const struct zone *zone = find_zone(z, hinted_zone(endpoint));
+        if (json_bool(endpoint, "conditions.ready", false) &&
+            (!zone || zone->assigned + ++added[zone - z->all] > zone->maximum))
+            return;
+    }
+    cJSON_ArrayForEach (endpoint, json_get(slice, "endpoints")) {
+        struct assignment *a = strmap_get(by_address, cJSON_GetStringValue(json_get(endpoint, "addresses")->child));
+        if (a && json_bool(endpoint, "conditions.ready", false)) {
+            assign(a, find_zone(z, hinted_zone(endpoint)));
+            a->is_kept = true;
+        }
     }
 }
 
@@ -197,18 +235,16 @@ static void zones_clear(struct zones *z)
     free(z->all);
 }
 
-bool topology_needs_new_hints(const struct kube_object_list *nodes, const struct kube_object_list *slices,
-                              const char *family)
+bool topology_needs_new_hints(const cJSON *zone_cpus, const struct kube_object_list *slices, const char *family)
 {
-    __attribute__((cleanup(zones_clear))) struct zones z = {0};
-    bool known = sum_cpu_by_zone(nodes, &z);
+    __attribute__((cleanup(zones_clear))) struct zones z = zones_of(zone_cpus);
     size_t hinted = 0;
     for (size_t i = 0; i < slices->count; i++) {
         const cJSON *slice = slices->items[i]->json, *endpoint;
         if (strcmp(json_str_or(slice, "addressType", ""), family) != 0)
             continue;
         cJSON_ArrayForEach (endpoint, json_get(slice, "endpoints")) {
-            const char *name = json_str(cJSON_GetArrayItem(json_path(endpoint, "hints.forZones"), 0), "name");
+            const char *name = hinted_zone(endpoint);
             struct zone *zone = find_zone(&z, name);
             hinted += name != NULL;
             if (zone)
@@ -217,7 +253,7 @@ bool topology_needs_new_hints(const struct kube_object_list *nodes, const struct
     }
     if (!hinted) /* Kubernetes 1.34 tries again only when the Service or its pods change */
         return emulated_minor() > 34;
-    if (!known || compute_zone_shares(&z, hinted))
+    if (compute_zone_shares(&z, hinted))
         return true;
     for (size_t i = 0; i < z.count; i++)
         if (z.all[i].assigned < z.all[i].minimum)
@@ -225,14 +261,13 @@ bool topology_needs_new_hints(const struct kube_object_list *nodes, const struct
     return false;
 }
 
-const char *topology_add_hints(const struct kube_object_list *nodes,
+const char *topology_add_hints(const cJSON *zone_cpus, const struct json_list *unchanged,
                                struct slice_endpoint *endpoints, size_t count)
 {
-    __attribute__((cleanup(zones_clear))) struct zones z = {0};
-    bool known = sum_cpu_by_zone(nodes, &z);
+    __attribute__((cleanup(zones_clear))) struct zones z = zones_of(zone_cpus);
     cleanup_free struct assignment *all = mem_alloc((count + 1) * sizeof(*all));
     size_t n = 0;
-    if (!known)
+    if (!z.count)
         return FEW_NODES;
     for (size_t i = 0; i < count; i++) {
         cJSON *e = endpoints[i].endpoint;
@@ -246,6 +281,11 @@ const char *topology_add_hints(const struct kube_object_list *nodes,
     if (why)
         return why;
     array_sort(all, n, sizeof(*all), compare_assignments);
+    cleanup_strmap struct strmap by_address = {0};
+    for (size_t i = 0; i < n; i++)
+        strmap_put(&by_address, all[i].address->valuestring, &all[i]);
+    for (size_t i = 0; i < unchanged->count; i++)
+        keep_hints(&z, unchanged->items[i], &by_address);
     distribute(&z, all, n);
     for (size_t i = 0; i < n; i++) {
         cJSON *name = cJSON_CreateObject();

@@ -5,17 +5,21 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 #include "common/client/informer.h"
+#include "controller-manager/framework/objects.h"
 #include "controller-manager/services/slices.h"
 
 /* Does the Service ask for it? */
 bool topology_wanted(const cJSON *service);
-/* Are hints checked again after this change of a node? Either state may be NULL. */
+/* An object with the millicores of each zone, which the caller frees. It is empty if a node does
+ * not say where it is, or how large. */
+cJSON *topology_zone_cpus(const struct kube_object_list *nodes);
+/* Are the nodes read again after this change of one? Either state may be NULL. */
 bool topology_node_changed(const cJSON *old, const cJSON *new_node);
 /* After such a change: do the hints in a Service's slices of this family overload a zone? */
-bool topology_needs_new_hints(const struct kube_object_list *nodes,
-                              const struct kube_object_list *slices, const char *family);
+bool topology_needs_new_hints(const cJSON *zone_cpus, const struct kube_object_list *slices,
+                              const char *family);
 /* Sets hints.forZones of all ready endpoints, in proportion to the CPUs of the zones. Returns NULL;
- * or, as Kubernetes' event says it, why it has set none. The outcome depends on the nodes and the
- * endpoints, not on their order. */
-const char *topology_add_hints(const struct kube_object_list *nodes,
+ * or, as Kubernetes' event says it, why it has set none. The `unchanged` slices keep their hints
+ * while those are within the limits. The order of the endpoints does not matter. */
+const char *topology_add_hints(const cJSON *zone_cpus, const struct json_list *unchanged,
                                struct slice_endpoint *endpoints, size_t count);

@@ -88,13 +88,19 @@ static char *hints_of(const struct slice_endpoint *endpoints, size_t count)
     return mem_strdup(buf_str(&b));
 }
 
+static const char *add_hints(const struct kube_object_list *nodes, struct slice_endpoint *endpoints, size_t count)
+{
+    cleanup_json cJSON *cpus = topology_zone_cpus(nodes);
+    return topology_add_hints(cpus, &(struct json_list){0}, endpoints, count);
+}
+
 START_TEST(hints)
 {
     cleanup_objects struct kube_object_list nodes = {0};
     struct slice_endpoint endpoints[32];
     nodes_of(cases[_i].nodes, &nodes);
     size_t count = endpoints_of(cases[_i].endpoints, endpoints);
-    const char *why = topology_add_hints(&nodes, endpoints, count);
+    const char *why = add_hints(&nodes, endpoints, count);
     cleanup_free char *got = hints_of(endpoints, count);
     if (why)
         for (const char *c = got; *c; c++)
@@ -129,8 +135,8 @@ START_TEST(balanced_in_any_order)
         turned[i] = endpoints[count - 1 - i];
         turned[i].endpoint = json_dup(turned[i].endpoint);
     }
-    const char *why = topology_add_hints(&nodes, endpoints, (size_t)count),
-               *again = topology_add_hints(&nodes, turned, (size_t)count);
+    const char *why = add_hints(&nodes, endpoints, (size_t)count),
+               *again = add_hints(&nodes, turned, (size_t)count);
     ck_assert(why == again || strcmp(why, again) == 0);
     bool has_surplus = false, has_deficit = false;
     for (int z = 0; z < zones && !why; z++) {
@@ -154,7 +160,7 @@ END_TEST
 START_TEST(which_changes_matter)
 {
     static const char *const states[] = {"a:1", "a:1", "a:2", "b:1", "-:1", "!a:1", "^a:1"};
-    static const bool changed[] = {false, false, false, true, true, true, true};
+    static const bool changed[] = {false, false, false, true, true, true, false};
     for (size_t i = 0; i < ARRAY_LEN(states); i++) {
         cleanup_objects struct kube_object_list old = {0}, new_list = {0};
         nodes_of(states[0], &old);
@@ -162,7 +168,7 @@ START_TEST(which_changes_matter)
         ck_assert_msg(topology_node_changed(old.items[0]->json, new_list.items[0]->json) ==
                           changed[i],
                       "%s", states[i]);
-        ck_assert(topology_node_changed(NULL, new_list.items[0]->json) == (i < 5));
+        ck_assert(topology_node_changed(NULL, new_list.items[0]->json));
     }
 }
 END_TEST
