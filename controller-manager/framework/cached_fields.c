@@ -87,7 +87,8 @@ static const char *one_family(const cJSON *object)
 void choose_cached_fields(struct informer_options *options)
 {
     /* There are many of these, and controllers read only a few at a time. */
-    if (one_of(options->resource, "deployments,replicasets,endpoints,endpointslices,leases"))
+    if (one_of(options->resource,
+               "deployments,replicasets,endpoints,endpointslices,ipaddresses,leases"))
         options->packed_family = one_family;
     if (strcmp(options->api_version, "v1") != 0)
         return;

@@ -10,6 +10,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/api/service_address.h"
+#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "controller-manager/framework/controller.h"
 #include "controller-manager/framework/objects.h"
@@ -21,6 +22,7 @@
 /* Until then an apiserver may still give out addresses of a range that is to go (Kubernetes waits
  * as long), and an informer may know an address but not yet its Service. */
 enum { DELETION_GRACE_S = 10, ORPHAN_AGE_S = 60 };
+enum { OUT_OF_RANGE_RECHECK_MS = 180000 };
 
 struct service_addresses {
     struct informer *cidrs, *addresses, *services;
@@ -157,7 +159,7 @@ static void setup_cidrs(struct controller *c)
     struct service_addresses *s = mem_alloc(sizeof *s);
     c->state = s;
     s->cidrs = manager_informer(c->manager, API, "servicecidrs");
-    s->addresses = manager_metadata_informer(c->manager, API, "ipaddresses");
+    s->addresses = manager_informer(c->manager, API, "ipaddresses");
     informer_add_handler(s->cidrs, controller_enqueue_object, c);
     informer_add_handler(s->cidrs, on_change, c);
     informer_add_handler(s->addresses, on_change, c);
@@ -203,59 +205,121 @@ static bool ask_service(struct controller *c, const char *ns, const char *name, 
     return known;
 }
 
-static bool make_address(struct controller *c, const struct kube_object *service, const char *ip,
-                         struct error **err)
+static const char *family_name(const char *ip)
+{
+    return strchr(ip, ':') ? "IPv6" : "IPv4";
+}
+
+static bool names_a_service(const cJSON *address)
+{
+    return same_text(json_str_or(address, "spec.parentRef.resource", ""), "services") &&
+           !*json_str_or(address, "spec.parentRef.group", "");
+}
+
+static bool delete_address(struct controller *c, const struct kube_object *address,
+                           struct error **err)
+{
+    cleanup_free char *path = object_path(API, "ipaddresses", address->json);
+    return delete_observed(c->client, path, address->json, (struct deletion){0}, err);
+}
+
+/* Before the first ServiceCIDR is known, no address counts as outside. */
+static bool is_out_of_range(struct service_addresses *s, const char *text)
+{
+    struct address ip;
+    cleanup_objects struct kube_object_list cidrs = {0};
+    informer_list(s->cidrs, &cidrs);
+    bool is_outside = cidrs.count && address_parse(text, &ip);
+    for (size_t i = 0; is_outside && i < cidrs.count; i++)
+        is_outside = !contains(cidrs.items[i]->json, &ip);
+    return is_outside;
+}
+
+static cJSON *new_address(const struct kube_object *service, const char *ip)
+{
+    cJSON *o = cJSON_CreateObject();
+    json_set_str(o, "apiVersion", API);
+    json_set_str(o, "kind", "IPAddress");
+    json_set_str(o, "metadata.name", ip);
+    service_address_describe(o, ip, service->ns, service->name);
+    return o;
+}
+
+static bool has_labels_of(const cJSON *address, const cJSON *wanted)
+{
+    const cJSON *label;
+    cJSON_ArrayForEach (label, meta_labels(wanted))
+        if (!json_equal(label, json_get(meta_labels(address), label->string)))
+            return false;
+    return true;
+}
+
+static bool is_parent(const struct kube_object *service, const struct kube_object *address)
+{
+    return address && names_a_service(address->json) &&
+           same_text(json_str_or(address->json, "spec.parentRef.namespace", ""), service->ns) &&
+           same_text(json_str_or(address->json, "spec.parentRef.name", ""), service->name);
+}
+
+/* Creates the Service's IPAddress, in place of `address` unless that is NULL or right. */
+static bool repair_address(struct controller *c, const struct kube_object *service, const char *ip,
+                           const struct kube_object *address, struct error **err)
 {
     struct service_addresses *s = c->state;
+    cleanup_json cJSON *wanted = new_address(service, ip);
+    if (is_parent(service, address) && has_labels_of(address->json, wanted))
+        return true;
     bool has = false;
     if (!ask_service(c, service->ns, service->name, ip, &has, err))
         return false;
     if (!has)
         return true;
-    cleanup_json cJSON *o = cJSON_CreateObject();
-    json_set_str(o, "apiVersion", API);
-    json_set_str(o, "kind", "IPAddress");
-    json_set_str(o, "metadata.name", ip);
-    service_address_describe(o, ip, service->ns, service->name);
+    if (address && !delete_address(c, address, err))
+        return false;
     cleanup_free char *path = kube_path_new(API, "ipaddresses", NULL, NULL, NULL);
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *made = kube_create(c->client, path, o, &e);
-    if (made)
+    cleanup_json cJSON *made = kube_create(c->client, path, wanted, &e);
+    if (made && !address)
         recorder_event(s->recorder, service->json, "Warning", "ClusterIPNotAllocated",
-                       "Cluster IP [%s]: %s is not allocated; repairing",
-                       strchr(ip, ':') ? "IPv6" : "IPv4", ip);
+                       "Cluster IP [%s]: %s is not allocated; repairing", family_name(ip), ip);
+    else if (made && !is_parent(service, address))
+        recorder_event(s->recorder, service->json, "Warning", "ClusterIPNotAllocated",
+                       "the ClusterIP [%s]: %s for Service %s has a wrong reference; repairing",
+                       family_name(ip), ip, service->key);
     return write_settled(made != NULL, &e, "AlreadyExists", err);
 }
 
+/* For one of ours that no Service in the cache uses. */
 static bool remove_orphan(struct controller *c, const struct kube_object *address,
                           struct error **err)
 {
+    struct service_addresses *s = c->state;
+    const char *ns = json_str_or(address->json, "spec.parentRef.namespace", ""),
+               *name = json_str_or(address->json, "spec.parentRef.name", "");
+    if (!names_a_service(address->json)) {
+        recorder_event(
+            s->recorder, address->json, "Warning", "IPAddressNotAllocated",
+            "IPAddress %s appears to have been modified, not referencing a Service: cleaning up",
+            address->name);
+        return delete_address(c, address, err);
+    }
     int64_t left = meta_created(address->json) + ORPHAN_AGE_S - time_now_seconds();
-    if (left > 0) {
+    cleanup_object struct kube_object *parent = informer_get_ns(s->services, ns, name);
+    if (left > 0 && !parent) {
         workqueue_add_after(c->queue, address->name, left * 1000);
         return true;
     }
-    cleanup_free char *path = kube_path_new(API, "ipaddresses", NULL, address->name, NULL);
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *now = kube_get(c->client, path, &e);
-    if (!now)
-        return write_settled(false, &e, "NotFound", err);
-    const cJSON *parent = json_path(now, "spec.parentRef");
     bool has = false;
-    if (strcmp(json_str_or(parent, "resource", ""), "services") != 0 ||
-        *json_str_or(parent, "group", ""))
-        return true; /* somebody else's */
-    if (!ask_service(c, json_str_or(parent, "namespace", ""), json_str_or(parent, "name", ""),
-                     address->name, &has, err))
+    if (!ask_service(c, ns, name, address->name, &has, err))
         return false;
     if (has)
         return true;
     log_info("Removing an IPAddress that no Service uses", "ip", address->name);
-    recorder_event(
-        ((struct service_addresses *)c->state)->recorder, now, "Warning", "IPAddressNotAllocated",
-        "IPAddress: %s for Service %s/%s appears to have leaked: cleaning up", address->name,
-        json_str_or(parent, "namespace", ""), json_str_or(parent, "name", ""));
-    return delete_observed(c->client, path, now, (struct deletion){0}, err);
+    recorder_event(s->recorder, address->json, "Warning",
+                   parent ? "IPAddressWrongReference" : "IPAddressNotAllocated",
+                   "IPAddress: %s for Service %s/%s %s cleaning up", address->name, ns, name,
+                   parent ? "has a wrong reference;" : "appears to have leaked:");
+    return delete_address(c, address, err);
 }
 
 static bool reconcile_ip(struct controller *c, const char *ip, struct error **err)
@@ -264,11 +328,29 @@ static bool reconcile_ip(struct controller *c, const char *ip, struct error **er
     cleanup_object struct kube_object *address = informer_get(s->addresses, ip);
     cleanup_objects struct kube_object_list services = {0};
     informer_by_index(s->services, IP_INDEX, ip, &services);
-    if (!address && services.count > 0)
-        return make_address(c, services.items[0], ip, err);
-    if (address && services.count == 0 && service_address_is_managed(address->json))
-        return remove_orphan(c, address, err);
-    return true;
+    if (!services.count)
+        return !address || !service_address_is_managed(address->json) ||
+               remove_orphan(c, address, err);
+    const struct kube_object *holder = services.items[0];
+    for (size_t i = 0; i < services.count; i++)
+        if (is_parent(services.items[i], address))
+            holder = services.items[i];
+    bool is_outside = is_out_of_range(s, ip);
+    for (size_t i = 0; i < services.count; i++) {
+        if (is_outside)
+            recorder_event(
+                s->recorder, services.items[i]->json, "Warning", "ClusterIPOutOfRange",
+                "Cluster IP [%s]: %s is not within any configured Service CIDR; please recreate service",
+                family_name(ip), ip);
+        else if (services.items[i] != holder)
+            recorder_event(
+                s->recorder, services.items[i]->json, "Warning", "ClusterIPAlreadyAllocated",
+                "Cluster IP [%s]:%s was assigned to multiple services; please recreate service",
+                family_name(ip), ip);
+    }
+    if (is_outside)
+        workqueue_add_after(c->queue, ip, OUT_OF_RANGE_RECHECK_MS);
+    return is_outside || repair_address(c, holder, ip, address, err);
 }
 
 /* Its address comes with a Service; the other informer hears of it a moment earlier or later. */
@@ -289,8 +371,21 @@ static void on_service(void *userdata, enum informer_event event, const struct k
 static void on_address(void *userdata, enum informer_event event, const struct kube_object *old,
                        const struct kube_object *new_object)
 {
+    (void)event;
+    enqueue_soon(userdata, (new_object ? new_object : old)->name);
+}
+
+/* The Services of a range that comes or goes may now be inside or outside. */
+static void on_range(void *userdata, enum informer_event event, const struct kube_object *old,
+                     const struct kube_object *new_object)
+{
+    (void)old, (void)new_object;
+    struct service_addresses *s = ((struct controller *)userdata)->state;
+    cleanup_objects struct kube_object_list services = {0};
     if (event != INFORMER_UPDATED)
-        enqueue_soon(userdata, (new_object ? new_object : old)->name);
+        informer_list(s->services, &services);
+    for (size_t i = 0; i < services.count; i++)
+        each_ip(services.items[i]->json, enqueue_soon, userdata);
 }
 
 static void setup_ips(struct controller *c)
@@ -298,11 +393,13 @@ static void setup_ips(struct controller *c)
     struct service_addresses *s = mem_alloc(sizeof *s);
     c->state = s;
     s->services = manager_informer(c->manager, "v1", "services");
-    s->addresses = manager_metadata_informer(c->manager, API, "ipaddresses");
+    s->addresses = manager_informer(c->manager, API, "ipaddresses");
+    s->cidrs = manager_informer(c->manager, API, "servicecidrs");
     s->recorder = manager_recorder(c->manager, "ipallocator-repair-controller");
     manager_index(c->manager, s->services, IP_INDEX, each_ip);
     informer_add_handler(s->services, on_service, c);
     informer_add_handler(s->addresses, on_address, c);
+    informer_add_change_handler(s->cidrs, on_range, c);
 }
 
 const struct controller_type service_cidr_controller = {.name = "service-cidr-controller",

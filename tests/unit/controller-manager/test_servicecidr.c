@@ -111,6 +111,31 @@ START_TEST(addresses_are_as_the_services_have_them)
 }
 END_TEST
 
+START_TEST(wrong_labels_and_parents_are_repaired)
+{
+    struct cluster *c = cluster_new();
+    add(c, CIDRS, "kubernetes", "{'spec':{'cidrs':['10.96.0.0/24']}}");
+    cluster_add(c, "v1/services", SERVICE("unlabelled", "10.96.0.5"));
+    cluster_add(c, ADDRESSES, ADDRESS("10.96.0.5", LONG_AGO, "x", "unlabelled"));
+    cluster_add(c, "v1/services", SERVICE("adopted", "10.96.0.6"));
+    cluster_add(c, ADDRESSES, ADDRESS("10.96.0.6", LONG_AGO, "x", "gone"));
+    cluster_add(c, "v1/services", SERVICE("second", "10.96.0.7"));
+    cluster_add(c, "v1/services", SERVICE("first", "10.96.0.7"));
+    cluster_add(c, ADDRESSES, ADDRESS("10.96.0.7", LONG_AGO, "x", "first"));
+    cluster_add(c, "v1/services", SERVICE("outside", "10.97.0.5"));
+    cluster_start(c, "service-cidr-controller", NULL);
+    fake_eventually(has(c, ADDRESSES, "10.96.0.5", "metadata.labels", "IPv4"));
+    fake_eventually(
+        has_event(c, "10.96.0.6 for Service x/adopted has a wrong reference; repairing"));
+    fake_eventually(has_event(c, "ClusterIPAlreadyAllocated: Cluster IP [IPv4]:10.96.0.7"));
+    fake_eventually(has_event(c, "ClusterIPOutOfRange: Cluster IP [IPv4]: 10.97.0.5"));
+    ASSERT_SETTLES(c, {ADDRESSES, "10.96.0.6", "spec.parentRef.name", "adopted"},
+                   {ADDRESSES, "10.96.0.7", "spec.parentRef.name", "first"},
+                   {ADDRESSES, "10.97.0.5", GONE});
+    cluster_free(c);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("servicecidr");
@@ -119,6 +144,7 @@ int main(void)
     tcase_add_test(t, a_range_stays_while_it_is_needed);
     tcase_add_test(t, of_equal_ranges_the_one_that_was_deleted_last_stays);
     tcase_add_test(t, addresses_are_as_the_services_have_them);
+    tcase_add_test(t, wrong_labels_and_parents_are_repaired);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
