@@ -221,8 +221,11 @@ char *x509_sign(gnutls_x509_crq_t request, const struct x509_terms *terms, struc
     if (rc < 0)
         return result_of(rc, &pem, "reading the CA for signing", err);
     rc = gnutls_x509_crt_init(&certificate);
+    if (terms->draft.size)
+        THEN(rc, gnutls_x509_crt_import(certificate, &terms->draft, GNUTLS_X509_FMT_DER));
+    else
+        THEN(rc, gnutls_x509_crt_set_crq(certificate, request));
     THEN(rc, gnutls_x509_crt_set_version(certificate, 3));
-    THEN(rc, gnutls_x509_crt_set_crq(certificate, request));
     if (terms->copy_alt_names)
         THEN(rc, gnutls_x509_crt_set_crq_extension_by_oid(certificate, request,
                                                           GNUTLS_X509EXT_OID_SAN, 0));

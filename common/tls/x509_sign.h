@@ -11,6 +11,7 @@ struct x509_terms {
     unsigned key_usage;            /* GNUTLS_KEY_* bits; 0 omits the extension */
     const char *const *purposes;   /* OIDs of extended key usages, ending with NULL */
     const char *requester;         /* see issuance.h; may be NULL */
+    gnutls_datum_t draft; /* optional: a certificate in DER that takes the place of the request */
     bool is_ca;
     bool copy_alt_names; /* from the request */
     bool add_subject_key_id;

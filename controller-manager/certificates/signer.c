@@ -1,12 +1,13 @@
 /* The rules of Kubernetes' built-in signers, and the terms they sign on; the controllers are in
- * certificates.c. Only subject, public key and subjectAltNames are copied from a request. Key
- * usages come from spec.usages, and the certificate is never a CA's. */
+ * certificates.c. Only subject, public key and subjectAltNames are copied from a request
+ * (draft.h). Key usages come from spec.usages, and the certificate is never a CA's. */
 #include "controller-manager/certificates/signer.h"
 #include <stdlib.h>
 #include <string.h>
 #include "common/base/mem.h"
 #include "common/tls/x509.h"
 #include "common/tls/x509_sign.h"
+#include "controller-manager/certificates/draft.h"
 
 enum { BACKDATE_S = 300, SHORT_S = 8 * 3600 };
 
@@ -150,7 +151,9 @@ static int64_t end_of_validity(const struct signer_terms *t, const char *ca_cert
 
 char *signer_sign(const struct csr *csr, const struct signer_terms *terms, struct error **err)
 {
-    cleanup_buf struct buf ca = {0}, key_file = {0};
+    cleanup_buf struct buf ca = {0}, key_file = {0}, draft = {0};
+    if (!certificate_draft(csr->request, &draft, err))
+        return NULL;
     if (!buf_read_file(&ca, terms->ca_cert_file, err) ||
         !buf_read_file(&key_file, terms->ca_key_file, err)) {
         error_wrap(err, "reading the CA for signing");
@@ -167,6 +170,6 @@ char *signer_sign(const struct csr *csr, const struct signer_terms *terms, struc
         .key_usage = key_usage,
         .purposes = purposes,
         .requester = terms->requester,
-        .copy_alt_names = csr->dns_names || csr->addresses || csr->emails || csr->uris};
+        .draft = {(unsigned char *)draft.data, (unsigned)draft.len}};
     return x509_sign(csr->request, &certificate, err);
 }

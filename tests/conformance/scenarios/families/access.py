@@ -52,8 +52,9 @@ def request(random, name):
     signer, usage = random.choice(list(SIGNERS.items()))
     usages = random.choice([[usage, "digital signature"]] * 3 + [[usage, "key encipherment", "digital signature"], [usage], ["cert sign"]])
     names = {"dns": "n.example.com", "ip": "192.0.2.1", "email": "a@example.com", "uri": "spiffe://a/b"}
+    subjects = ["CN=a,O=system:nodes", NODE + ",O=b", "CN=a,OU=b,C=DE", "O=b,DC=c,CN=a,O=a", ""]
     usual = ["dns", "ip"] if usage == "server auth" else []
-    return {"request": f"$ID-{name}", "subject": random.choice([NODE] * 4 + ["CN=a,O=system:nodes", NODE + ",O=b", "CN=a,OU=b,C=DE"]),
+    return {"request": f"$ID-{name}", "subject": random.choice([NODE] * 4 + subjects),
             "alt-names": {kind: names[kind] for kind in random.choice([usual, usual, random.sample(list(names), 2)])},
             "ca": random.random() < 0.2,
             "spec": {"signerName": signer, "usages": usages, "expirationSeconds": random.choice([None, 600, 28799, 28800, 2**31 - 1])}}

@@ -1,4 +1,4 @@
-"""A client that requests certificates. In the view, a certificate is replaced by what it says, with its names sorted."""
+"""A client that requests certificates. In the view, a certificate is replaced by what it says."""
 import base64
 import ipaddress
 
@@ -12,6 +12,7 @@ from user import User
 
 KIND = "CertificateSigningRequest"
 ALT_NAMES = {"dns": x509.DNSName, "email": x509.RFC822Name, "uri": x509.UniformResourceIdentifier,
+             "id": lambda text: x509.RegisteredID(x509.ObjectIdentifier(text)),
              "ip": lambda text: x509.IPAddress(ipaddress.ip_address(text))}
 
 
@@ -33,7 +34,7 @@ def describe_extension(extension):
     if isinstance(value, x509.ExtendedKeyUsage):
         value = [usage.dotted_string for usage in value]
     elif isinstance(value, x509.SubjectAlternativeName):
-        value = sorted(str(name.value) for name in value)
+        value = [str(name.value) for name in value]
     elif isinstance(value, x509.KeyUsage):
         value = value.public_bytes().hex()
     elif isinstance(value, x509.BasicConstraints):
@@ -46,14 +47,14 @@ def describe_certificate(encoded):
     start, end = (getattr(certificate, name + "_utc", None) or getattr(certificate, name)
                   for name in ("not_valid_before", "not_valid_after"))
     seconds = (end - start).total_seconds()
-    subject = ",".join(sorted(attribute.rfc4514_string() for attribute in certificate.subject))
-    return {"subject": subject, "seconds": seconds if seconds < 100000 else "until the CA expires",
+    return {"subject": certificate.subject.rfc4514_string(), "subject-der": certificate.subject.public_bytes().hex(),
+            "seconds": seconds if seconds < 100000 else "until the CA expires",
             **{extension.oid.dotted_string: describe_extension(extension) for extension in certificate.extensions}}
 
 
 class Certificates(Player):
     def step_request(self, step):
-        """{request: NAME, subject: "CN=a,O=b", alt-names: {dns|ip|email|uri: NAME}, ca: true, spec: {signerName: ..., usages: ...}}"""
+        """{request: NAME, subject: "CN=a,O=b", alt-names: {dns|ip|email|uri|id: NAME}, ca: true, spec: {signerName: ..., usages: ...}}"""
         spec = {"request": encode_request(step["subject"], step.get("alt-names", {}), step.get("ca")), **step["spec"]}
         return self.session.player(User).create({"kind": KIND, "name": step["request"], "spec": spec})
 
