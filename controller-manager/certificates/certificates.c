@@ -14,7 +14,7 @@
 #include "controller-manager/framework/requests.h"
 #include "controller-manager/certificates/signer.h"
 
-enum { LEAST_S = 600, KEPT_S = 3600, PENDING_KEPT_S = 24 * 3600, CLEAN_MS = 3600 * 1000 };
+enum { LEAST_S = 600, KEPT_S = 3600, PENDING_KEPT_S = 24 * 3600 };
 #define API  "certificates.k8s.io/v1"
 #define TICK "tick"
 
@@ -237,7 +237,7 @@ static bool clean(struct controller *c, const char *key, struct error **err)
             log_warn("Cannot remove a CertificateSigningRequest", "request", all.items[i]->name,
                      "err", error_message(e));
     }
-    workqueue_add_after(c->queue, key, CLEAN_MS);
+    workqueue_add_after(c->queue, key, manager_config(c->manager)->csr_clean_period_ms);
     return true;
 }
 
@@ -260,7 +260,7 @@ static void setup_cleaner(struct controller *c)
 
 static void start_cleaner(struct controller *c)
 {
-    workqueue_add(c->queue, TICK);
+    workqueue_add_after(c->queue, TICK, manager_config(c->manager)->csr_clean_period_ms);
 }
 
 const struct controller_type csr_signing_controller = {

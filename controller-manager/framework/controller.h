@@ -89,6 +89,7 @@ struct manager_options {
     const char *cluster_signing_cert_file,
         *cluster_signing_key_file;       /* PEM; NULL: nothing is signed */
     int64_t cluster_signing_duration_ms; /* the longest life of what is signed */
+    int64_t csr_clean_period_ms;
     int64_t node_monitor_period_ms, node_monitor_grace_period_ms, node_startup_grace_period_ms;
     double node_eviction_rate;       /* nodes tainted NoExecute per second and zone; 0.1 */
     double unhealthy_zone_threshold; /* the share of failed nodes that makes a zone unhealthy */

@@ -61,6 +61,7 @@ void manager_default_options(struct manager_options *o)
         .controllers = "*",
         .node_cidr_mask_size = 24,
         .cluster_signing_duration_ms = (int64_t)365 * 24 * 3600 * 1000,
+        .csr_clean_period_ms = 3600000,
         .node_cidr_mask_size_ipv6 = 64,
         .node_monitor_period_ms = 5000,
         .node_monitor_grace_period_ms = 50000,

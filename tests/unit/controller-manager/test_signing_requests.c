@@ -101,6 +101,14 @@ static bool is_cleaned(struct cluster *c)
     return true;
 }
 
+static void start_cleaner(struct cluster *c)
+{
+    struct manager_options options;
+    manager_default_options(&options);
+    options.csr_clean_period_ms = 20;
+    cluster_start(c, "certificatesigningrequest-cleaner-controller", &options);
+}
+
 START_TEST(the_cleaner_keeps_settled_requests_for_an_hour_and_others_for_a_day)
 {
     struct cluster *c = cluster_new();
@@ -113,7 +121,7 @@ START_TEST(the_cleaner_keeps_settled_requests_for_an_hour_and_others_for_a_day)
             time_format(now - 60L * aged[i].age, created), aged[i].certificate, aged[i].condition,
             time_format(now - 60L * aged[i].condition_age, updated));
     }
-    cluster_start(c, "certificatesigningrequest-cleaner-controller", NULL);
+    start_cleaner(c);
     fake_eventually(is_cleaned(c));
     fake_consistently(is_cleaned(c));
     cluster_free(c);
@@ -143,6 +151,10 @@ START_TEST(the_cleaner_deletes_a_request_once_its_certificate_has_expired)
     add_issued(c, "expired", -60);
     add_issued(c, "valid", 600);
     cluster_start(c, "certificatesigningrequest-cleaner-controller", NULL);
+    fake_eventually(manager_running(c->manager));
+    ASSERT_SETTLES(c, {REQUESTS, "expired", KEPT}); /* until the first hour has passed */
+    cluster_stop_manager(c);
+    start_cleaner(c);
     ASSERT_SETTLES(c, {REQUESTS, "expired", GONE}, {REQUESTS, "valid", KEPT});
     cluster_free(c);
 }
