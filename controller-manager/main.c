@@ -210,7 +210,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         {"service-cluster-ip-range", FLAG_STRING, &f->service_cidr,
          "CIDR of the cluster's Services, or one for each IP family"},
         {"root-ca-file", FLAG_STRING, &f->root_ca_file,
-         "CA file to publish in every namespace as the ConfigMap kube-root-ca.crt"},
+         "CA file to publish in every namespace as the ConfigMap kube-root-ca.crt; by default the CA of the kubeconfig"},
         {"cluster-signing-cert-file", FLAG_STRING, &f->signing_cert_file,
          "Certificate file of the CA that signs CertificateSigningRequests"},
         {"cluster-signing-key-file", FLAG_STRING, &f->signing_key_file,
@@ -397,11 +397,16 @@ static void use_flags(const struct flags *f, struct manager_options *o)
     o->autoscaler.tolerance = strtod(f->autoscaler_tolerance, NULL);
 }
 
-static struct kube_client *make_client(const char *kubeconfig, struct error **err)
+/* Without --root-ca-file, the kubeconfig's CA is the one to publish. */
+static struct kube_client *make_client(const char *kubeconfig, struct manager_options *o, struct error **err)
 {
     struct kube_client_config config = {0};
     if (!kube_client_config_load(kubeconfig, &config, err))
         return NULL;
+    if (!o->root_ca_file || !*o->root_ca_file) {
+        o->root_ca_data = mem_strdup(config.ca_data);
+        o->root_ca_file = config.ca_data ? NULL : mem_strdup(config.ca_file);
+    }
     return component_connect(&config, "kube-controller-manager", err);
 }
 
@@ -462,7 +467,7 @@ int main(int argc, char **argv)
         return 0;
     component_init_signals();
     use_flags(&f, &p.options);
-    p.client = p.options.client = make_client(f.kubeconfig, &e);
+    p.client = p.options.client = make_client(f.kubeconfig, &p.options, &e);
     const struct component_server_options server = {.bind_address = f.bind_address,
                                                     .port = (int)f.secure_port,
                                                     .secure = true,

@@ -14,3 +14,7 @@ const char **csr_usages(const cJSON *request);
 /* Adds the Approved condition. A request that has been deleted is no error. */
 bool csr_approve(struct controller *c, const cJSON *request, const char *message,
                  struct error **err);
+
+/* The CA that is published for the API server, in PEM; NULL if there is none. The caller frees it.
+ */
+char *root_ca_read(const struct manager *m);

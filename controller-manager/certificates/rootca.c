@@ -6,7 +6,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
-#include "controller-manager/framework/controller.h"
+#include "controller-manager/certificates/certificates.h"
 #include "controller-manager/framework/objects.h"
 #include "controller-manager/framework/requests.h"
 
@@ -76,20 +76,24 @@ static void on_configmap(void *userdata, enum informer_event event, const struct
         workqueue_add(c->queue, o->ns);
 }
 
+char *root_ca_read(const struct manager *m)
+{
+    const struct manager_options *o = manager_config(m);
+    if (!o->root_ca_file || !*o->root_ca_file)
+        return mem_strdup(o->root_ca_data);
+    cleanup_buf struct buf b = {0};
+    cleanup_error struct error *e = NULL;
+    if (buf_read_file(&b, o->root_ca_file, &e))
+        return buf_take(&b);
+    log_error("Cannot read the root CA, will not publish it", "err", error_message(e));
+    return NULL;
+}
+
 static void setup_root_ca_publisher(struct controller *c)
 {
     struct root_ca *s = mem_alloc(sizeof(*s));
     c->state = s;
-    const char *file = manager_config(c->manager)->root_ca_file;
-    if (file && *file) {
-        struct buf b = {0};
-        cleanup_error struct error *e = NULL;
-        if (buf_read_file(&b, file, &e))
-            s->pem = buf_take(&b);
-        else
-            log_error("Cannot read the root CA, will not publish it", "err", error_message(e));
-        buf_free(&b);
-    }
+    s->pem = root_ca_read(c->manager);
     s->namespaces = manager_informer(c->manager, "v1", "namespaces");
     s->configmaps = manager_metadata_informer(c->manager, "v1", "configmaps");
     informer_add_handler(s->namespaces, controller_enqueue_object, c);

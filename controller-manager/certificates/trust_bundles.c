@@ -7,7 +7,7 @@
 #include "common/tls/pem_certificates.h"
 #include "common/tls/sha256.h"
 #include "common/base/text.h"
-#include "controller-manager/framework/controller.h"
+#include "controller-manager/certificates/certificates.h"
 #include "controller-manager/framework/requests.h"
 
 #define API         "certificates.k8s.io/v1"
@@ -90,16 +90,12 @@ static void on_bundle(void *userdata, enum informer_event event, const struct ku
 static void setup_publisher(struct controller *c)
 {
     struct publisher *p = c->state = mem_alloc(sizeof *p);
-    const char *file = manager_config(c->manager)->root_ca_file;
-    cleanup_buf struct buf text = {0}, pem = {0};
+    cleanup_free char *text = root_ca_read(c->manager);
+    cleanup_buf struct buf pem = {0};
     cleanup_strmap struct strmap seen = {0};
-    cleanup_error struct error *failure = NULL;
-    if (!file || !*file)
+    if (!text)
         return;
-    if (!buf_read_file(&text, file, &failure))
-        log_error("Cannot read the root CA for its ClusterTrustBundle", "err",
-                  error_message(failure));
-    pem_add_certificates(&pem, buf_str(&text), &seen);
+    pem_add_certificates(&pem, text, &seen);
     p->wanted = build_bundle(&pem);
     p->bundles = manager_metadata_informer(c->manager, API, BUNDLES);
     informer_add_handler(p->bundles, on_bundle, c);

@@ -85,7 +85,8 @@ struct manager_options {
     const char *load_balancer_ranges; /* as cluster_cidr; NULL or "": load balancers stay pending */
     bool load_balancer_node_addresses; /* instead of ranges: the addresses of the ready nodes */
     const char *load_balancer_reserved_ports; /* with those: "22,53/UDP"; may be NULL */
-    const char *root_ca_file;                 /* PEM; NULL: no kube-root-ca.crt */
+    const char *root_ca_file;                 /* PEM; may be NULL */
+    const char *root_ca_data;                 /* without that file; NULL: no kube-root-ca.crt */
     const char *cluster_signing_cert_file,
         *cluster_signing_key_file;       /* PEM; NULL: nothing is signed */
     int64_t cluster_signing_duration_ms; /* the longest life of what is signed */
