@@ -25,6 +25,8 @@
 #define LOCAL_VOLUME_CREATED "skiff.dev/directory-created"
 /* In the FailedMount event of a pod whose volume's disk or directory is not there. */
 #define VOLUME_DATA_MISSING "waiting for the volume's data"
+/* Left by a resizer on a volume whose file system has not grown yet. */
+#define PRE_RESIZE_CAPACITY "volume.alpha.kubernetes.io/pre-resize-capacity"
 
 /* The class that a claim or volume names; "" for none. given: false when a claim leaves it to the
  * cluster's default. */

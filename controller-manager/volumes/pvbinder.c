@@ -30,8 +30,6 @@ struct binder {
 #define VOLUME_KEY "volume/"
 #define BY_VOLUME  "volume" /* index of claims */
 #define BY_CLAIM   "claim"  /* index of volumes */
-/* Left by a resizer on a volume whose file system has not grown yet. */
-#define PRE_RESIZE_CAPACITY "volume.alpha.kubernetes.io/pre-resize-capacity"
 #define BUILT_IN   "kubernetes.io/" /* prefix of the provisioners in Kubernetes itself */
 
 static void enqueue_with_kind(struct controller *c, const char *kind, const char *key)

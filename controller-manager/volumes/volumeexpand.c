@@ -9,9 +9,11 @@
 #include "common/api/quantity.h"
 #include "common/api/volumes.h"
 #include "controller-manager/framework/controller.h"
+#include "controller-manager/framework/objects.h"
 #include "controller-manager/volumes/localvolumes.h"
 
-#define REQUEST "spec.resources.requests.storage"
+#define REQUEST  "spec.resources.requests.storage"
+#define CAPACITY "status.capacity.storage"
 
 struct expander {
     struct informer *claims, *volumes, *classes;
@@ -26,10 +28,14 @@ static __int128 amount(const cJSON *o, const char *path)
 }
 
 /* A claim gets its capacity with its phase, one write after it is bound. */
+static bool has_capacity(const cJSON *claim)
+{
+    return claim_is_bound(claim) && !strcmp(json_str_or(claim, "status.phase", ""), "Bound");
+}
+
 static bool wants_more(const cJSON *claim)
 {
-    return claim_is_bound(claim) && !strcmp(json_str_or(claim, "status.phase", ""), "Bound") &&
-           amount(claim, REQUEST) > amount(claim, "status.capacity.storage");
+    return has_capacity(claim) && amount(claim, REQUEST) > amount(claim, CAPACITY);
 }
 
 static bool may_grow(struct expander *s, const cJSON *claim)
@@ -42,10 +48,12 @@ static bool sync_claim_expansion(struct controller *c, const char *key, struct e
 {
     struct expander *s = c->state;
     cleanup_object struct kube_object *claim = informer_get(s->claims, key);
-    if (!claim || !wants_more(claim->json))
+    if (!claim || !has_capacity(claim->json))
         return true;
     cleanup_object struct kube_object *volume =
         informer_get(s->volumes, json_str_or(claim->json, "spec.volumeName", ""));
+    if (!wants_more(claim->json) && !(volume && meta_annotation(volume->json, PRE_RESIZE_CAPACITY)))
+        return true;
     if (!volume || !volume_is_bound_to(volume->json, claim->json)) {
         error_setf(err, "persistent Volume is not bound to PVC being updated : %s", key);
         return false;
@@ -66,11 +74,13 @@ static void on_claim(void *userdata, enum informer_event event, const struct kub
                      const struct kube_object *new_object)
 {
     struct controller *c = userdata;
-    if (event == INFORMER_DELETED || !wants_more(new_object->json) ||
-        (old && wants_more(old->json) &&
-         amount(old->json, REQUEST) == amount(new_object->json, REQUEST)))
+    if (event == INFORMER_DELETED || !has_capacity(new_object->json))
         return;
-    workqueue_add(c->queue, new_object->key);
+    const cJSON *claim = new_object->json;
+    if (!old || !has_capacity(old->json) || amount(old->json, REQUEST) != amount(claim, REQUEST) ||
+        amount(old->json, CAPACITY) < amount(claim, CAPACITY) ||
+        (wants_more(claim) && !wants_more(old->json)))
+        workqueue_add(c->queue, new_object->key);
 }
 
 static void setup_volume_expander(struct controller *c)
