@@ -26,6 +26,7 @@
 #define CLAIM_INDEX    "claim"
 #define DRIVER_INDEX   "driver"
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
+#define MANAGED_NODE   "volumes.kubernetes.io/controller-managed-attach-detach"
 
 enum { CACHE_WAIT_MS = 20, WORKERS = 4 };
 
@@ -447,7 +448,7 @@ static bool see_to(struct controller *c, struct wish *w, const struct kube_objec
     set_member(a, &a->unwanted, w->name, false);
     cleanup_object struct kube_object *va = informer_get(a->attachments, w->name);
     if (!va)
-        return attach(c, w, node->name, err);
+        return !meta_annotation(node->json, MANAGED_NODE) || attach(c, w, node->name, err);
     bool detaching;
     if (!find_if_detaching(c, va, &detaching, err))
         return false;
@@ -631,7 +632,7 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
                     const struct kube_object *new_object)
 {
     static const char *const looked_at[] = {"status.volumesInUse", "status.volumesAttached",
-                                            "spec.taints", "status.conditions"};
+                                            "spec.taints", "status.conditions", "metadata.annotations"};
     struct controller *c = userdata;
     if (new_object)
         remember_node(c->state, new_object->name,

@@ -435,6 +435,8 @@ static bool register_node(struct node_agent *a, struct error **err)
     set_labels(a, patch);
     set_nat_annotations(&a->config, patch, true);
     cloud_provider_annotate(&a->config.cloud, patch, true);
+    json_map_set_str(json_ensure_object(patch, "metadata.annotations"),
+                     "volumes.kubernetes.io/controller-managed-attach-detach", "true");
     answer = k->api.request(k->api.userdata, "PATCH", path, "application/merge-patch+json", patch, err);
     if (!answer)
         return false;

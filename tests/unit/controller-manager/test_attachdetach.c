@@ -7,13 +7,15 @@
 
 #define ATTACHMENTS "storage.k8s.io/v1/volumeattachments"
 #define DRIVER      "d.example"
+#define MANAGED     "volumes.kubernetes.io/controller-managed-attach-detach"
 
 static void add_node(struct cluster *c, const char *name, const char *ready)
 {
-    cleanup_free char *text = mem_printf(
-        "{\"metadata\":{\"name\":\"%s\"},\"spec\":{},\"status\":{\"conditions\":[{\"type\":"
-        "\"Ready\",\"status\":\"%s\"}]}}",
-        name, ready);
+    cleanup_free char *text =
+        mem_printf("{\"metadata\":{\"name\":\"%s\",\"annotations\":{\"" MANAGED "\":\"true\"}},"
+                   "\"spec\":{},\"status\":{\"conditions\":[{\"type\":"
+                   "\"Ready\",\"status\":\"%s\"}]}}",
+                   name, ready);
     cluster_add(c, "v1/nodes", text);
 }
 
