@@ -169,9 +169,14 @@ static void find_candidates(struct cycle *c, struct wanted_claim *w)
     }
     array_sort(ranked, count, sizeof *ranked, compare_sizes);
     w->candidates.items = mem_alloc((count + 1) * sizeof(struct kube_object *));
+    /* As in Kubernetes, a volume that names the claim is taken even if it lacks its access modes.
+     */
+    cleanup_json cJSON *any_mode = named.count ? json_dup(w->claim->json) : NULL;
+    if (any_mode)
+        json_remove(any_mode, "spec.accessModes");
     for (size_t i = 0; i < count; i++) {
         const struct kube_object_list one = {&ranked[i].volume, 1};
-        if (volume_best(&one, w->claim->json, false, NULL, NULL))
+        if (volume_best(&one, i < named.count ? any_mode : w->claim->json, false, NULL, NULL))
             w->candidates.items[w->candidates.count++] = ranked[i].volume;
         else
             kube_object_unref(ranked[i].volume);
@@ -213,6 +218,8 @@ static struct kube_object *choose_volume(struct cycle *c, struct wanted_claim *w
     for (size_t i = 0; i < w->candidates.count && !finalists.count; i++)
         if (is_usable(&choice, w->candidates.items[i]))
             best[finalists.count++] = w->candidates.items[i];
+    if (finalists.count && json_path(best[0]->json, "spec.claimRef"))
+        return kube_object_ref(best[0]);
 
     const char *host = json_map_str(n->labels, HOSTNAME);
     cleanup_free char *value = mem_printf("%s on %s", w->class->name, host ? host : "");
