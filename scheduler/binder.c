@@ -184,6 +184,18 @@ static void handle_not_bound(struct pod_job *j, const struct error *err)
     queue_event(b->queue, EVENT_ROOM | EVENT_POD_DELETE, NULL, NULL);
 }
 
+/* Returns false if the binding was cancelled during its last wait. */
+static bool set_awaits_claims(const struct pod_job *j, bool awaits_claims)
+{
+    cache_lock(j->binder->cache);
+    struct placed_pod *placed = cache_pod(j->binder->cache, j->pod->uid);
+    bool is_cancelled = placed && placed->is_cancelled;
+    if (placed)
+        placed->awaits_claims = awaits_claims;
+    cache_unlock(j->binder->cache);
+    return !is_cancelled;
+}
+
 static enum job_result run_binding(struct job *job, bool cancelled)
 {
     struct pod_job *j = (struct pod_job *)job;
@@ -195,7 +207,10 @@ static enum job_result run_binding(struct job *job, bool cancelled)
     }
     step_set_current(j->step);
     announce_node(j);
-    if (!advance_plans(j, &err)) {
+    if ((j->volumes || j->devices) && !set_awaits_claims(j, false)) {
+        error_setf(&err, "preempted by DefaultPreemption");
+    } else if (!advance_plans(j, &err)) {
+        set_awaits_claims(j, true);
         step_set_current(NULL);
         return JOB_WAITS;
     }
@@ -226,6 +241,21 @@ void binder_bind(struct binder *b, struct queued_pod *qp, const char *node, cons
 
 /* --- pods without a node --- */
 
+/* From 1.36, a victim that still waits for its claims is queued again instead of being deleted. Its
+ * binding has the same key as this job, so it is not running now. */
+static bool cancel_binding(struct binder *b, const struct pod_info *victim)
+{
+    cache_lock(b->cache);
+    struct placed_pod *placed = cache_pod(b->cache, victim->uid);
+    bool cancels = version_reached(36) && placed && placed->awaits_claims;
+    if (cancels)
+        placed->is_cancelled = true;
+    cache_unlock(b->cache);
+    if (cancels)
+        workers_wake(b->workers);
+    return cancels;
+}
+
 static enum job_result run_eviction(struct job *job, bool cancelled)
 {
     struct pod_job *j = (struct pod_job *)job;
@@ -233,7 +263,8 @@ static enum job_result run_eviction(struct job *job, bool cancelled)
     cleanup_error struct error *err = NULL;
     if (cancelled)
         return finish(j);
-    if (write_eviction(b->client, j->pod, j->preemptor->template->scheduler_name, &err)) {
+    if (cancel_binding(b, j->pod) ||
+        write_eviction(b->client, j->pod, j->preemptor->template->scheduler_name, &err)) {
         cleanup_free char *message =
             mem_printf("Preempted by pod %s on node %s", j->preemptor->uid, j->node);
         record_event(b, j->preemptor, j->pod, "Normal", "Preempted", message);

@@ -14,6 +14,8 @@ struct placed_pod {
     bool assumed;         /* the API has not shown it there yet */
     bool preempted;       /* its deletion was requested */
     bool evicting;        /* that request is under way, and has not failed */
+    bool awaits_claims;   /* its binding waits for volumes or devices */
+    bool is_cancelled;    /* that binding must fail */
     uint32_t positions[]; /* in the index's lists */
 };
 

@@ -431,6 +431,31 @@ START_TEST(a_failed_preemption_is_repeated)
 }
 END_TEST
 
+static bool has_selected_node(struct world *w, const char *claim)
+{
+    cleanup_free char *text = fake_field(w->api, "v1/persistentvolumeclaims", "default", claim, "metadata.annotations");
+    return strstr(text, "selected-node") != NULL;
+}
+
+START_TEST(a_victim_that_waits_for_its_claim_is_queued_again)
+{
+    struct world w;
+    begin(&w);
+    add_node(&w, "n1", "1");
+    fake_add(w.api, "storage.k8s.io/v1/storageclasses",
+             "{\"metadata\":{\"name\":\"late\"},\"provisioner\":\"p.example\",\"volumeBindingMode\":\"WaitForFirstConsumer\"}");
+    fake_add(w.api, "v1/persistentvolumeclaims",
+             "{\"metadata\":{\"name\":\"c\",\"namespace\":\"default\"},\"spec\":{\"storageClassName\":\"late\"}}");
+    add_pod(&w, "low", "1", "\"priority\":1," USES("c"));
+    start_scheduler(&w);
+    fake_eventually(has_selected_node(&w, "c"));
+    add_pod(&w, "vip", "1", "\"priority\":1000");
+    fake_eventually(is_on(&w, "vip", "n1"));
+    fake_eventually(is_unscheduled(&w, "low", "Unschedulable", "Insufficient cpu"));
+    end(&w);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("scheduler");
@@ -446,6 +471,7 @@ int main(void)
     tcase_add_test(t, never_overcommits);
     tcase_add_test(t, preempts);
     tcase_add_test(t, a_failed_preemption_is_repeated);
+    tcase_add_test(t, a_victim_that_waits_for_its_claim_is_queued_again);
     tcase_add_test(t, preemption_minds_budgets);
     tcase_add_test(t, volumes_have_limits);
     tcase_add_test(t, an_exclusive_claim_has_one_pod);
