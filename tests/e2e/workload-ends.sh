@@ -56,6 +56,7 @@ comes_to "past its deadline, its main container exits with 0" '^Running Complete
 release late
 comes_to "the pod fails nevertheless, when its sidecar has exited" '^Failed Completed DeadlineExceeded$' state pod/late
 
-refusals() { kn get events --field-selector involvedObject.name=refused,reason=FailedCreate -o jsonpath='{range .items[*]}{.message}{"\n"}{end}'; }
-comes_to "repeated failures to create a pod are combined" 'combined from similar events.*Error creating: pods "refused-.{5}" is forbidden' refusals
+refusals() { kn get events --field-selector involvedObject.name=refused,reason=FailedCreate -o jsonpath='{range .items[*]}{.count} {.message}{"\n"}{end}'; }
+comes_to "failures to create a pod are counted" '^([2-9]|[0-9]{2,}) Error creating: pods "refused-" is forbidden' refusals
+check_equal "in one event" 1 "$(refusals | wc -l)"
 finish
