@@ -22,6 +22,7 @@ enum { NAME_ATTEMPTS = 8, NAME_MAX_LENGTH = 63, NAMESPACE_ATTEMPTS = 5 };
 static void generate_name(const struct write *w, cJSON *object, const char *base, bool is_first)
 {
     char suffix[6];
+    base = json_str_or(object, "metadata.generateName", base); /* admission may have changed it */
     if (faults_are_on && is_first)
         meta_name_suffix_of(faults_name_number(w->r->plural, w->req->info.ns, base), suffix);
     else
