@@ -66,6 +66,10 @@ comes_to "an impersonated user's rights count" 'User ..?nobody..? cannot' manage
 kubeconfig '' "as: nobody, as-groups: ['system:masters']"
 start_manager
 check "and those of the groups" manager_works groups
+kubeconfig
+start_manager --controllers=root-ca-cert-publisher
+comes_to "without --root-ca-file, the kubeconfig's CA is published" 'BEGIN CERTIFICATE' \
+    api_get /api/v1/namespaces/default/configmaps/kube-root-ca.crt '.data["ca.crt"]'
 
 echo "-- kubectl flow"
 explain() { build/bin/flow namespace/groups --kubeconfig="$WORK/config"; }

@@ -46,18 +46,18 @@ def pod_step(random):
     return {"pod": target, **change}
 
 
-def job_step(random, spec):
+def job_step(random, spec, may_pause):
     # Which of several equal pods goes is a tie, so a Job shrinks only to nothing or by index.
     changes = [{"suspend": True}, {"suspend": False}, {"parallelism": 0}, {"parallelism": 4}, {"activeDeadlineSeconds": 0},
                {"ttlSecondsAfterFinished": 0}, {"backoffLimit": 0}]
     if "completionMode" in spec:
         changes += [dict.fromkeys(["completions", "parallelism"], random.choice([1, 2, 4]))] * 2
-    # Otherwise a deleted pod fails at once, and its back-off would end between two steps.
+    # A deleted pod that takes its time fails after a second, and its back-off would end between two steps.
     waits_for_end = "podFailurePolicy" in spec or spec.get("podReplacementPolicy") == "Failed"
     return random.choice([
-        *[{"delete": "Pod/*#-1"}, {"evict": "Pod/*#0"}] * waits_for_end,
+        *[{"delete": "Pod/*#-1"}, {"evict": "Pod/*#0"}] * (waits_for_end or not (may_pause or "stuck" in str(spec))),
         *(pod_step(random) for _ in range(6)), *({"patch": "Job/a", "with": {"spec": random.choice(changes)}} for _ in range(4)),
-        {"kubelets": random.choice(["pause", "resume"])},
+        *[{"kubelets": random.choice(["pause", "resume"])}] * may_pause,
         {"patch": "Pod/*#0", "with": {"metadata": {"labels": {"batch.kubernetes.io/controller-uid": None}}}}])
 
 
@@ -65,7 +65,8 @@ def job_steps(random):
     spec = job_spec(random)
     spec.update(some(random, managedBy=["kubernetes.io/job-controller"] * 5 + ["example.com/other"]))
     job = {"kind": "Job", "name": "a", "spec": spec, **some(random, labels=[{}, {"app": "a"}], finalizers=[["example.com/hold"]])}
-    return [{"create": job}, *(job_step(random, spec) for _ in range(random.randint(4, 6)))], "Job/a"
+    may_pause = random.random() < 0.6
+    return [{"create": job}, *(job_step(random, spec, may_pause) for _ in range(random.randint(4, 6)))], "Job/a"
 
 
 def cron_steps(random):

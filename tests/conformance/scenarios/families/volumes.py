@@ -32,7 +32,8 @@ class Generator:
                             claimRef=[{"namespace": "$ID", "name": "a"}, {"namespace": "$ID", "name": "a", "uid": "other"}]),
                 **self.some(0.1, volumeMode=["Block"], storageClassName=["$ID-other"])}
         return {"kind": "PersistentVolume", "name": name, "spec": spec, **self.some(0.3, labels=[{"tier": "fast"}]),
-                **self.some(0.1, annotations=[{"pv.kubernetes.io/provisioned-by": "absent.$ID"}])}
+                **self.some(0.1, annotations=[{"pv.kubernetes.io/provisioned-by": "absent.$ID"},
+                                              {"volume.alpha.kubernetes.io/pre-resize-capacity": "1Gi"}])}
 
     def claim_spec(self):
         return {"accessModes": self.random.choice(MODES), "resources": {"requests": {"storage": self.random.choice(["1Gi", "1Gi", "3Gi"])}},
