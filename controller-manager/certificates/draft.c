@@ -1,5 +1,6 @@
-/* GnuTLS cannot put several values into one part of a name, as Go does, so the draft is written in
- * DER (RFC 5280, section 4.1). GnuTLS parses the request, and completes and signs the draft. */
+/* Builds the part of a certificate that comes from its request. GnuTLS cannot put several values
+ * into one part of a name, as Go does, so the draft is written in DER (RFC 5280, section 4.1).
+ * GnuTLS parses the request, and completes and signs the draft. */
 #include "controller-manager/certificates/draft.h"
 #include <gnutls/abstract.h>
 #include <gnutls/x509-ext.h>

@@ -1,6 +1,7 @@
 /* Endpoints.subsets: addresses grouped by the ports that they have in common. */
 #pragma once
 #include <cjson/cJSON.h>
+#include <stdbool.h>
 
 /* Ports that have different sets of addresses cannot share a subset, so repacking may repeat
  * addresses. It does so at most this often. */

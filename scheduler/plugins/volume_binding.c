@@ -213,12 +213,12 @@ static struct kube_object *choose_volume(struct cycle *c, struct wanted_claim *w
     if (!w->has_candidates)
         find_candidates(c, w);
     struct choice choice = {c->cache, n, w->claim->key, chosen};
-    struct kube_object *best[2];
+    struct kube_object *best[2] = {0};
     struct kube_object_list finalists = {.items = best};
     for (size_t i = 0; i < w->candidates.count && !finalists.count; i++)
         if (is_usable(&choice, w->candidates.items[i]))
             best[finalists.count++] = w->candidates.items[i];
-    if (finalists.count && json_path(best[0]->json, "spec.claimRef"))
+    if (best[0] && json_path(best[0]->json, "spec.claimRef"))
         return kube_object_ref(best[0]);
 
     const char *host = json_map_str(n->labels, HOSTNAME);
