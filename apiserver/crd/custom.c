@@ -50,8 +50,9 @@ static const char *const *copy_string_list(struct custom *owner, const cJSON *li
     return out;
 }
 
-static const struct resource_column *columns(struct custom *owner, const cJSON *list)
+static const struct resource_column *columns(struct custom *owner, const struct custom_type *t)
 {
+    const cJSON *list = t->columns;
     int n = cJSON_GetArraySize(list), i = 0;
     struct resource_column *out = arena_alloc(&owner->arena, sizeof *out * (size_t)(n + 3));
     out[i++] = (struct resource_column){"Name", "string", "name",
@@ -59,6 +60,8 @@ static const struct resource_column *columns(struct custom *owner, const cJSON *
     const cJSON *c;
     cJSON_ArrayForEach(c, list)
     {
+        if (c == t->malformed_column)
+            break;
         const char *description = json_str(c, "description");
         if (!description)
             description = arena_printf(&owner->arena,
@@ -166,7 +169,7 @@ static struct resource *describe_version(struct custom *owner, const cJSON *vers
         .subresources = subresources(owner, version),
         .storage_prefix = arena_printf(&owner->arena, "%s/%s", group, json_str(names, "plural")),
         .type = &t->type,
-        .columns = columns(owner, t->columns),
+        .columns = columns(owner, t),
         .field_selectors = t->selectable,
         .has_status = t->has_status,
         .status_keeps = "metadata",

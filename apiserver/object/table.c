@@ -127,7 +127,8 @@ static void add_date_cell(cJSON *cells, const char *text)
 static void add_cell(cJSON *cells, const cJSON *object, const cJSON *column)
 {
     const char *type = json_str_or(column, "type", "string");
-    const cJSON *v = jsonpath_find(object, json_str_or(column, "jsonPath", ""));
+    cleanup_json cJSON *literals = NULL;
+    const cJSON *v = jsonpath_find(object, json_str_or(column, "jsonPath", ""), &literals);
     if (v && !strcmp(type, "string")) {
         add_text_cell(cells, v);
     } else if (v && cJSON_IsString(v) && !strcmp(type, "date")) {
@@ -146,8 +147,11 @@ static void custom_row(const struct schema_type *t, const cJSON *object, cJSON *
 {
     const cJSON *list = custom_of(t)->columns, *c;
     cell_name(cells, object);
-    cJSON_ArrayForEach (c, list)
+    cJSON_ArrayForEach (c, list) {
+        if (c == custom_of(t)->malformed_column)
+            break;
         add_cell(cells, object, c);
+    }
     if (!cJSON_GetArraySize(list))
         cell_created(cells, object);
 }

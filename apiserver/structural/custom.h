@@ -11,6 +11,8 @@ struct custom_type {
     const cJSON *columns;          /* additionalPrinterColumns, or NULL */
     const cJSON *scale;            /* subresources.scale, or NULL */
     const char *const *selectable; /* "spec.color", ..., NULL; or NULL for none */
+    /* The first column with a malformed path, or NULL. Tables end before it. */
+    const cJSON *malformed_column;
     bool has_status;
     bool has_embedded;   /* x-kubernetes-embedded-resource is somewhere in the schema */
     bool unpruned;       /* spec.preserveUnknownFields, which only definitions from v1beta1 have */

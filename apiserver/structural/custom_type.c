@@ -247,6 +247,9 @@ struct custom_type *custom_type_new(struct arena *owner, const cJSON *definition
     struct place at = {owner, group, name, keep_text(owner, package_of(group, name))};
     c->schema = json_path(version, "schema.openAPIV3Schema");
     c->columns = json_get(version, "additionalPrinterColumns");
+    EACH (column, c->columns)
+        if (!c->malformed_column && jsonpath_is_malformed(json_str_or(column, "jsonPath", "")))
+            c->malformed_column = column;
     c->has_status = json_path(version, "subresources.status") != NULL;
     c->has_embedded = structural_uses(c->schema, EMBEDDED);
     c->unpruned = json_bool(definition, "spec.preserveUnknownFields", false);

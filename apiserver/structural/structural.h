@@ -66,8 +66,10 @@ bool format_is_known(const char *format);
 bool format_matches(const char *format, const char *text);
 
 /* --- jsonpath.c: the paths of printer columns --- */
-/* The first value; NULL when there is none. */
-const cJSON *jsonpath_find(const cJSON *object, const char *path);
+/* The first value that the path finds, or NULL. It is a part of the object, or of *literals, which
+ * is set to NULL or to a document that the caller frees. */
+const cJSON *jsonpath_find(const cJSON *object, const char *path, cJSON **literals);
+bool jsonpath_is_malformed(const char *path);
 /* Chooses the fields that jsonpath_find() may read. */
 struct json_fields;
 void jsonpath_add_fields(struct json_fields *fields, const char *path);

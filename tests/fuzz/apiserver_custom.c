@@ -63,8 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (rules)
         rules_validate(rules, object, size % 2 ? before : NULL, &errors);
     rules_free(rules);
-    jsonpath_find(object, cJSON_IsString(json_get(object, "path"))
-                              ? json_get(object, "path")->valuestring
-                              : ".a[0].b");
+    cleanup_json cJSON *literals = NULL;
+    jsonpath_find(object, json_str_or(object, "path", ".a[0].b"), &literals);
     return 0;
 }

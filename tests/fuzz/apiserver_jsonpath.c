@@ -16,6 +16,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!object)
         abort();
     cleanup_free char *path = mem_strndup((const char *)data, size);
-    jsonpath_find(object, path);
+    cleanup_json cJSON *literals = NULL;
+    if (jsonpath_find(object, path, &literals) && jsonpath_is_malformed(path))
+        abort();
     return 0;
 }

@@ -266,7 +266,8 @@ START_TEST(test_jsonpath)
         {".a.l[?(@.t==\"y\")].v", "2"},
         {".a.l[?(@.t=='x')].v", "1"},
         {".a.b\\.c", "'dotted'"},
-        {".a['b.c']", "'dotted'"},
+        {".a['b.c']", NULL},
+        {".a['b\\.c']", "'dotted'"},
         {".a.l[*].v", "1"},
         {".a.l[?(@.t==\"z\")].v", NULL},
         {".a.x", NULL},
@@ -281,7 +282,8 @@ START_TEST(test_jsonpath)
         {".a.l['", NULL},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        const cJSON *got = jsonpath_find(o, cases[i].path);
+        cleanup_json cJSON *literals = NULL;
+        const cJSON *got = jsonpath_find(o, cases[i].path, &literals);
         if (!*cases[i].path) {
             ck_assert_ptr_eq(got, o); /* the whole */
             continue;

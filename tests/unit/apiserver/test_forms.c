@@ -167,8 +167,9 @@ START_TEST(test_a_column_finds_the_same_in_its_fields)
         struct json_fields fields = {0};
         jsonpath_add_fields(&fields, path.data);
         cleanup_json cJSON *part = json_parse_fields(text, strlen(text), &fields, NULL);
-        const cJSON *wanted = jsonpath_find(whole, path.data);
-        check_same(path.data, wanted, jsonpath_find(part, path.data));
+        cleanup_json cJSON *literals = NULL, *more_literals = NULL;
+        const cJSON *wanted = jsonpath_find(whole, path.data, &literals);
+        check_same(path.data, wanted, jsonpath_find(part, path.data, &more_literals));
         found += wanted != NULL;
         json_fields_clear(&fields);
     }
