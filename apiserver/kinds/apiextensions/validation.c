@@ -285,10 +285,10 @@ static void check_conversion(const cJSON *conversion, bool established, struct f
 void validate_customresourcedefinition(const cJSON *object, const cJSON *old,
                                        const struct subresource *sub, struct field_errors *e)
 {
-    if (old)
-        check_stored_versions(object, e);
     if (subresource_is_status(sub))
         return;
+    if (old)
+        check_stored_versions(object, e);
     const cJSON *spec = json_get(object, "spec"), *names = json_get(spec, "names");
     const char *group = text_of(spec, "group"), *plural = text_of(names, "plural"),
                *scope = text_of(spec, "scope"), *name = json_str_or(object, "metadata.name", "");
