@@ -1,6 +1,7 @@
 /* FlowSchemas and PriorityLevelConfigurations as objects: columns, defaults and validation.
  * Precedence 1 and the type Exempt are reserved for the objects named "exempt". API Priority and
  * Fairness itself, which classifies and queues requests by them, is in flowcontrol/. */
+#include <math.h>
 #include <string.h>
 #include "apiserver/kinds/kind.h"
 #include "common/api/conditions.h"
@@ -97,7 +98,7 @@ void check_flow_rules(const cJSON *rules, const struct field_path *p, struct fie
                        "at least one of resourceRules and nonResourceRules has to be non-empty");
 }
 
-enum { PRECEDENCE_MAX = 10000, QUEUES_MAX = 10000000 };
+enum { PRECEDENCE_MAX = 10000, QUEUES_MAX = 10000000, HASH_BITS = 60 };
 
 void check_queuing(const cJSON *q, const struct field_path *p, struct field_errors *e)
 {
@@ -112,6 +113,11 @@ void check_queuing(const cJSON *q, const struct field_path *p, struct field_erro
     if (hand > 0 && hand > queues)
         field_invalid_int(e, PATH_CHILD(p, "handSize"), hand,
                           "should not be greater than queues (%lld)", (long long)queues);
+    else if (hand > 0 && ceil(log2((double)queues) * (double)hand) > HASH_BITS)
+        field_invalid_int(e, PATH_CHILD(p, "handSize"), hand,
+                          "required entropy bits of deckSize %lld and handSize %lld should not be "
+                          "greater than %d",
+                          (long long)queues, (long long)hand, HASH_BITS);
 }
 
 void check_limit_response(const cJSON *answer, const struct field_path *p, struct field_errors *e)

@@ -274,9 +274,29 @@ static void check_request_policy(const cJSON *capacity, const struct field_path 
         check_valid_range(policy, all, PATH_CHILD(p, "validRange"), e);
 }
 
+static void check_device_size(const cJSON *device, const struct field_path *p,
+                              struct field_errors *e)
+{
+    enum { ENTRIES_MAX = 32, VALUES_MAX = 48 };
+    int entries = cJSON_GetArraySize(json_get(device, "capacity")), values = 0;
+    EACH (attribute, json_get(device, "attributes")) {
+        entries++;
+        EACH (value, attribute)
+            values += cJSON_IsArray(value) ? cJSON_GetArraySize(value) : 1;
+    }
+    if (entries > ENTRIES_MAX)
+        field_invalid_int(e, p, entries,
+                          "the total number of attributes and capacities must not exceed %d",
+                          ENTRIES_MAX);
+    if (values > VALUES_MAX && version_reached(36))
+        field_invalid_int(e, p, values, "the total number of attribute values must not exceed %d",
+                          VALUES_MAX);
+}
+
 void check_device(const cJSON *device, const struct field_path *p, struct field_errors *e)
 {
     static const char *const lists[] = {"bindingConditions", "bindingFailureConditions"};
+    check_device_size(device, p, e);
     for (int i = 0; i < 2; i++)
         if (!json_get(device, lists[i]) && json_get(device, lists[!i]))
             field_invalid(e, PATH_CHILD(p, lists[i]), NULL, "%s are required to use %s", lists[i],
@@ -342,6 +362,21 @@ static void check_own_counters(const cJSON *spec, const cJSON *device, struct js
     }
 }
 
+/* Taints, counters and lists of attribute values halve the number of devices in a slice. */
+static void check_device_total(const cJSON *devices, const struct field_path *p,
+                               struct field_errors *e)
+{
+    enum { ADVANCED_DEVICES_MAX = 64 };
+    bool is_advanced = false;
+    EACH (device, devices) {
+        is_advanced |= json_get(device, "taints") || json_get(device, "consumesCounters");
+        EACH (attribute, json_get(device, "attributes"))
+            is_advanced |= cJSON_IsArray(attribute->child);
+    }
+    if (is_advanced && version_reached(35) && cJSON_GetArraySize(devices) > ADVANCED_DEVICES_MAX)
+        field_too_many(e, p, cJSON_GetArraySize(devices), ADVANCED_DEVICES_MAX);
+}
+
 void check_slice(const cJSON *spec, const struct field_path *p, struct field_errors *e)
 {
 #define ONE_PLACE                                                                                  \
@@ -359,6 +394,7 @@ void check_slice(const cJSON *spec, const struct field_path *p, struct field_err
     cleanup_json_index struct json_index index = {0};
     bool each = json_bool(spec, "perDeviceNodeSelection", false);
     const struct field_path list = {p, "devices", NULL, 0};
+    check_device_total(json_get(spec, "devices"), &list, e);
     int i = 0;
     EACH (device, json_get(spec, "devices")) {
         const struct field_path at = {&list, NULL, NULL, i++};

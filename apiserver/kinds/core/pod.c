@@ -432,6 +432,22 @@ static void check_image_volumes(const cJSON *volumes, struct field_errors *e)
     }
 }
 
+/* The ServiceAccount admission plugin sets the name, unless it is disabled. */
+static void check_token_projections(const cJSON *spec, struct field_errors *e)
+{
+    const struct field_path list = {PATH_ROOT("spec"), "volumes", NULL, 0};
+    int i = 0;
+    EACH (volume, *text_of(spec, "serviceAccountName") ? NULL : json_get(spec, "volumes")) {
+        const struct field_path at = {&list, NULL, NULL, i++},
+                                sources = {&at, "projected.sources", NULL, 0};
+        int k = 0;
+        EACH (source, json_path(volume, "projected.sources"))
+            check_unset(source, "serviceAccountToken",
+                        "must not be specified when serviceAccountName is not set",
+                        PATH_INDEX(&sources, k++), e);
+    }
+}
+
 /* Templates may have padded names of images, as they always could. */
 static void check_images(const cJSON *spec, const char *list, struct field_errors *e)
 {
@@ -669,6 +685,7 @@ static void validate_pod(const cJSON *object, const cJSON *old, const struct sub
         return;
     }
     check_apparmor_fields_match(object, SPEC, e);
+    check_token_projections(spec, e);
     each_selecting_term(spec, check_joined_selector, e);
     check_unset(spec, "ephemeralContainers", "cannot be set on create", SPEC, e);
     if (json_get(spec, "schedulingGates"))
