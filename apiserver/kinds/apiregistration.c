@@ -71,7 +71,6 @@ static struct resource resource_apiservices = {
     .storage_prefix = "apiregistration.k8s.io/apiservices",
     .columns = columns_apiservice,
     .row = row_apiservice,
-    .generation = true,
     .has_status = true,
     .prepare = workload_prepare,
     .validate = validate_apiservice,

@@ -316,7 +316,6 @@ static struct resource resource_ipaddresses = {
     .storage_prefix = "ipaddresses",
     .columns = columns_ipaddress,
     .row = row_ipaddress,
-    .generation = true,
     .field_selectors = NAMES("spec.parentRef.name"),
     .validate = validate_ipaddress,
 };
@@ -452,7 +451,6 @@ static struct resource resource_servicecidrs = {
     .storage_prefix = "servicecidrs",
     .columns = columns_servicecidr,
     .row = row_servicecidr,
-    .generation = true,
     .has_status = true,
     .status_keeps = "metadata",
     .prepare = workload_prepare,

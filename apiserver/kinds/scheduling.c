@@ -46,6 +46,16 @@ static void validate_priorityclass(const cJSON *class, const cJSON *old,
                         HIGHEST_USER_PRIORITY);
 }
 
+/* As in Kubernetes, its generation stays 1. */
+static bool prepare_priorityclass(cJSON *class, const cJSON *old, const struct subresource *sub,
+                                  struct error **err)
+{
+    (void)sub, (void)err;
+    if (!old)
+        json_set_int(class, "metadata.generation", 1);
+    return true;
+}
+
 static struct resource resource_priorityclasses = {
     .group = "scheduling.k8s.io",
     .version = "v1",
@@ -57,7 +67,7 @@ static struct resource resource_priorityclasses = {
     .storage_prefix = "priorityclasses",
     .columns = columns_priorityclass,
     .row = row_priorityclass,
-    .generation = true,
+    .prepare = prepare_priorityclass,
     .set_defaults = default_priorityclass,
     .validate = validate_priorityclass,
     .defaults_stored = true,

@@ -106,6 +106,16 @@ static void default_csidriver(cJSON *o)
                              cJSON_CreateString("Persistent"));
 }
 
+/* As in Kubernetes, it has no generation until its spec changes. */
+static bool prepare_csidriver(cJSON *driver, const cJSON *old, const struct subresource *sub,
+                              struct error **err)
+{
+    (void)sub, (void)err;
+    if (old && !json_equal_at(driver, old, "spec"))
+        json_set_int(driver, "metadata.generation", json_int(old, "metadata.generation", 0) + 1);
+    return true;
+}
+
 static struct resource resource_csidrivers = {
     .group = "storage.k8s.io",
     .version = "v1",
@@ -116,7 +126,7 @@ static struct resource resource_csidrivers = {
     .storage_prefix = "csidrivers",
     .columns = columns_csidriver,
     .row = row_csidriver,
-    .generation = true,
+    .prepare = prepare_csidriver,
     .set_defaults = default_csidriver,
     .defaults_stored = true,
     .needs_resource_version = true,

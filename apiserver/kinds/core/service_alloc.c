@@ -62,7 +62,6 @@ static void claim_ip(struct claims *c, const cJSON *service, const char *ip)
     if (!canonical_ip(ip, name))
         return;
     cJSON *o = meta_new_object("networking.k8s.io/v1", "IPAddress", NULL, name);
-    json_set_int(o, "metadata.generation", 1);
     service_address_describe(o, name, json_str_or(service, "metadata.namespace", ""),
                              json_str_or(service, "metadata.name", ""));
     claim_add(c, mem_printf("ipaddresses/%s", name), o, false);

@@ -11,8 +11,6 @@ MEDIA_TYPES = {"apply": "application/apply-patch+yaml", "merge": "application/me
                "strategic": "application/strategic-merge-patch+json", "json": "application/json-patch+json"}
 # Controllers inside the servers write the status of these kinds, at times of their own.
 STATUS_BY_SERVER = {"CustomResourceDefinition", "APIService", "FlowSchema", "ValidatingAdmissionPolicy"}
-# Skiff counts the generations of these kinds, and Kubernetes 1.34 does not.
-GENERATION_ONLY_HERE = {"APIService", "CSIDriver", "IPAddress", "PriorityClass", "ServiceCIDR"}
 ALLOCATED = {"clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"}
 # Go writes these fields even when they are not set. Skiff leaves them out, which a client reads as the same value.
 ALWAYS_WRITTEN = {line.split()[0] for file in pathlib.Path("apiserver/schema").glob("*.schema") for line in file.read_text().splitlines()
@@ -84,8 +82,6 @@ def comparable(answer):
     if body["kind"] in STATUS_BY_SERVER:
         body.pop("status", None)
         entries = [e for e in entries if e.get("subresource") != "status"]
-    if body["kind"] in GENERATION_ONLY_HERE:
-        body["metadata"].pop("generation", None)
     owners = {}
     for entry in entries:  # after a write to /scale, Kubernetes may list a manager twice
         name = " ".join(filter(None, (entry.get(k) for k in ("manager", "operation", "apiVersion", "subresource"))))
