@@ -1,6 +1,7 @@
 /* metav1.ListOptions from the query, with Kubernetes' rules on which of them go together, and
  * continue tokens. A token is URL-safe base64 of JSON that holds the revision and the last key of a
- * page. It comes back from the client unsigned, so its key is checked before use. */
+ * page, followed by a NUL. As in Kubernetes, the key leaves out the namespace that is listed. A
+ * token comes back from the client unsigned, so its key is checked before use. */
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -125,9 +126,26 @@ bool list_options_parse(const struct httpd_request *http, bool watch, struct lis
     return continue_parse(token, &o->continue_revision, &o->continue_after, err);
 }
 
-bool list_options_check_namespace(const struct list_options *o, const char *ns, struct error **err)
+static bool cut_final_nul(char *key)
 {
-    const char *rest = o->has_continue && *ns ? text_after(o->continue_after, ns) : "/";
+    size_t length = strlen(key), nul = strlen(JSON_NUL);
+    bool has_nul = length >= nul && same_text(key + length - nul, JSON_NUL);
+    if (has_nul)
+        key[length - nul] = '\0';
+    return has_nul;
+}
+
+bool list_options_set_namespace(struct list_options *o, const char *ns, struct error **err)
+{
+    if (!o->has_continue)
+        return true;
+    bool is_relative = cut_final_nul(o->continue_after);
+    if (is_relative && *ns) {
+        cleanup_free char *name = o->continue_after;
+        o->continue_after = mem_printf("%s/%s", ns, name);
+    }
+    /* The keys of earlier releases include the namespace, and have no NUL. */
+    const char *rest = *ns ? text_after(o->continue_after, ns) : "/";
     if (rest && *rest == '/')
         return true;
     api_error_bad_request(err, "continue key is not valid: it is of another namespace");
@@ -140,12 +158,13 @@ void list_options_clear(struct list_options *o)
     *o = (struct list_options){0};
 }
 
-char *continue_token(uint64_t revision, const char *last_key)
+char *continue_token(uint64_t revision, const char *ns, const char *last_key)
 {
+    cleanup_free char *start = mem_printf("%s" JSON_NUL, last_key + (*ns ? strlen(ns) + 1 : 0));
     cleanup_buf struct buf json = {0}, token = {0};
     buf_printf(&json, "{\"v\":\"" TOKEN_VERSION "\",\"rv\":%" PRId64 ",\"start\":",
                revision ? (int64_t)revision : (int64_t)-1);
-    json_print_string(last_key, strlen(last_key), &json);
+    json_print_string(start, strlen(start), &json);
     buf_addc(&json, '}');
     buf_add_base64(&token, json.data, json.len);
     while (token.len && token.data[token.len - 1] == '=') /* URL-safe, without padding */

@@ -15,9 +15,10 @@ struct list_options {
 };
 bool list_options_parse(const struct httpd_request *http, bool watch, struct list_options *out,
                         struct error **err);
-/* Refuses a continue token whose key is outside the namespace, unless that is "". */
-bool list_options_check_namespace(const struct list_options *o, const char *ns, struct error **err);
+/* Completes continue_after for a list of this namespace, or of all (""). Call it once, after
+ * list_options_parse(). Refuses a key that is outside the namespace. */
+bool list_options_set_namespace(struct list_options *o, const char *ns, struct error **err);
 void list_options_clear(struct list_options *o);
 /* revision 0: inconsistent. Caller frees. */
-char *continue_token(uint64_t revision, const char *last_key_below_prefix);
+char *continue_token(uint64_t revision, const char *ns, const char *last_key_below_prefix);
 bool continue_parse(const char *token, uint64_t *revision, char **after, struct error **err);

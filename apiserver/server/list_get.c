@@ -168,7 +168,7 @@ static void set_token(struct list *l, uint64_t revision)
 {
     cleanup_buf struct buf prefix = {0};
     cache_prefix(l->cache, NULL, &prefix);
-    l->token = continue_token(revision, l->items[l->count - 1]->key + prefix.len);
+    l->token = continue_token(revision, l->filter.ns, l->items[l->count - 1]->key + prefix.len);
 }
 
 /* How many objects with the prefix follow, without looking at each. */
@@ -555,7 +555,7 @@ static void reply_expired(struct server_request *q)
         reply_error_done(q, err);
         return;
     }
-    cleanup_free char *token = continue_token(0, l->options.continue_after);
+    cleanup_free char *token = continue_token(0, l->filter.ns, l->options.continue_after);
     buf_printf(&b,
                "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"metadata\":{\"continue\":\"%s\"},"
                "\"status\":\"Failure\",\"message\":\""
@@ -643,7 +643,7 @@ static bool list_prepare(struct server_request *q, struct list *l, struct error 
     }
     return list_options_parse(http, false, &l->options, err) &&
            filter_of_request(req, &l->filter, err) &&
-           list_options_check_namespace(&l->options, l->filter.ns, err);
+           list_options_set_namespace(&l->options, l->filter.ns, err);
 }
 
 /* An exact revision that the cache is to reach first. */

@@ -327,7 +327,7 @@ void write_delete_collection(struct write *w)
     struct list_options page = {0};
     bool ok = list_options_parse(w->req->http, false, &page, &err) &&
               filter_of_request(w->req, &filter, &err) &&
-              list_options_check_namespace(&page, w->ns, &err) &&
+              list_options_set_namespace(&page, w->ns, &err) &&
               delete_matching(w, &options, &page, &filter, items, &err);
     filter_clear(&filter);
     list_options_clear(&page);

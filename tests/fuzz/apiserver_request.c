@@ -70,9 +70,10 @@ static void read_continue_token(const char *json)
     if (!continue_parse(token.data, &revision, &after, NULL))
         return;
     assert(*after != '/' && !strstr(after, "/../"));
-    cleanup_free char *printed = continue_token(revision, after);
+    cleanup_free char *printed = continue_token(revision, "", after);
+    cleanup_free char *start = mem_printf("%s" JSON_NUL, after);
     if (strlen(printed) < 4096 && (!continue_parse(printed, &same_revision, &same_after, NULL) ||
-                                   same_revision != revision || strcmp(after, same_after) != 0))
+                                   same_revision != revision || strcmp(start, same_after) != 0))
         abort();
 }
 

@@ -181,15 +181,16 @@ START_TEST(test_continue_tokens)
     uint64_t revisions[] = {1, 42, 9007199254740991ULL, 0};
     for (size_t k = 0; k < ARRAY_LEN(keys); k++) {
         for (size_t r = 0; r < ARRAY_LEN(revisions); r++) {
-            cleanup_free char *token = continue_token(revisions[r], keys[k]);
+            cleanup_free char *token = continue_token(revisions[r], "", keys[k]);
             ck_assert_uint_eq(
                 strspn(token, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"),
                 strlen(token));
-            uint64_t revision = 77;
-            cleanup_free char *after = NULL;
-            ck_assert(continue_parse(token, &revision, &after, NULL));
-            ck_assert_uint_eq(revision, revisions[r]);
-            ck_assert_str_eq(after, keys[k]);
+            struct list_options o = {.has_continue = true, .continue_revision = 77};
+            ck_assert(continue_parse(token, &o.continue_revision, &o.continue_after, NULL));
+            ck_assert(list_options_set_namespace(&o, "", NULL));
+            ck_assert_uint_eq(o.continue_revision, revisions[r]);
+            ck_assert_str_eq(o.continue_after, keys[k]);
+            list_options_clear(&o);
         }
     }
 }
