@@ -32,6 +32,7 @@ bool view_write_back(struct admission_request *a, const struct resource *shown, 
 {
     const struct schema_type *type = view_type(a, shown);
     cleanup_json cJSON *converted = NULL;
+    drop_repeated_owners(object, true, a->warn, a->ctx);
     if (type == shown->type)
         default_whole_object(shown, object);
     else

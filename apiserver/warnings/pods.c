@@ -2,6 +2,7 @@
  * entries, selectors that match nothing, fractions of a byte. The table at the end says where in a
  * pod's spec each check applies, also those of the other files. */
 #include "apiserver/warnings/rule.h"
+#include "common/api/apparmor.h"
 #include "common/api/quantity.h"
 #include "common/base/strmap.h"
 
@@ -16,19 +17,77 @@ static void warn_of_annotations(const struct warner *w, const cJSON *annotations
         {"security.alpha.kubernetes.io/sysctls", "non-functional in v1.11+" INSTEAD("sysctls")},
         {"security.alpha.kubernetes.io/unsafe-sysctls",
          "non-functional in v1.11+" INSTEAD("sysctls")},
-        {"seccomp.security.alpha.kubernetes.io/pod",
-         "non-functional in v1.27+" INSTEAD("seccompProfile")},
-        {"container.seccomp.security.alpha.kubernetes.io/",
-         "non-functional in v1.27+" INSTEAD("seccompProfile")},
-        {"container.apparmor.security.beta.kubernetes.io/",
-         "deprecated since v1.30" INSTEAD("appArmorProfile")},
     };
-    EACH (annotation, annotations)
-        for (size_t i = 0; i < ARRAY_LEN(old); i++) {
-            const char *rest = text_after(annotation->string, old[i][0]);
-            if (rest && (!*rest || rest[-1] == '/'))
-                warn_at(w, PATH_KEY(path, annotation->string), "%s", old[i][1]);
+    for (size_t i = 0; i < ARRAY_LEN(old); i++)
+        if (json_get(annotations, old[i][0]))
+            warn_at(w, PATH_KEY(path, old[i][0]), "%s", old[i][1]);
+}
+
+#define SECCOMP_WARNING  "non-functional in v1.27+" INSTEAD("seccompProfile")
+#define APPARMOR_WARNING "deprecated since v1.30" INSTEAD("appArmorProfile")
+#define APPARMOR_PREFIX  "container.apparmor.security.beta.kubernetes.io/"
+#define APPARMOR_FIELD   "securityContext.appArmorProfile"
+#define SECCOMP_FIELD    "securityContext.seccompProfile"
+
+/* A profile that an annotation for each container can name. */
+struct profile_rule {
+    const char *prefix, *field, *warning;
+    bool (*is_covered)(const cJSON *spec, const char *annotation); /* by the pod's field; or NULL */
+};
+
+static void warn_of_profiles(const struct warner *w, const cJSON *template,
+                             const struct field_path *path, const struct profile_rule *rule)
+{
+    const cJSON *annotations = json_path(template, "metadata.annotations"),
+                *spec = json_get(template, "spec");
+    cleanup_json_index struct json_index index = {0};
+    EACH (list, annotations ? spec : NULL) {
+        EACH (container, one_of(list->string, "initContainers,containers") ? list : NULL) {
+            cleanup_free char *key = mem_printf("%s%s", rule->prefix, text_of(container, "name"));
+            const char *value = cJSON_GetStringValue(json_index_get(&index, annotations, key));
+            if (value && !json_path(container, rule->field) &&
+                !(rule->is_covered && rule->is_covered(spec, value)))
+                warn_at(w, PATH_KEY(PATH_CHILD(path, "metadata.annotations"), key), "%s",
+                        rule->warning);
         }
+    }
+}
+
+static bool has_apparmor_profile(const cJSON *spec, const char *annotation)
+{
+    (void)annotation;
+    return json_path(spec, APPARMOR_FIELD);
+}
+
+static bool has_same_apparmor_profile(const cJSON *spec, const char *annotation)
+{
+    cleanup_json cJSON *profile = apparmor_profile_of_annotation(annotation);
+    return profile && json_equal(profile, json_path(spec, APPARMOR_FIELD));
+}
+
+void warn_of_pod_apparmor(const struct warner *w, const cJSON *pod, const struct field_path *path)
+{
+    static const struct profile_rule rule = {APPARMOR_PREFIX, APPARMOR_FIELD, APPARMOR_WARNING,
+                                             has_same_apparmor_profile};
+    if (!same_text(json_str_or(pod, "spec.os.name", ""), "windows"))
+        warn_of_profiles(w, pod, path, &rule);
+}
+
+/* An annotation that accompanies a field draws no warning. The path of a pod is NULL. */
+static void warn_of_profile_annotations(const struct warner *w, const cJSON *template,
+                                        const struct field_path *path)
+{
+    static const char key[] = "seccomp.security.alpha.kubernetes.io/pod";
+    static const struct profile_rule seccomp = {"container.seccomp.security.alpha.kubernetes.io/",
+                                                SECCOMP_FIELD, SECCOMP_WARNING, NULL};
+    static const struct profile_rule apparmor = {APPARMOR_PREFIX, APPARMOR_FIELD, APPARMOR_WARNING,
+                                                 has_apparmor_profile};
+    if (json_get(json_path(template, "metadata.annotations"), key) &&
+        !json_path(template, "spec." SECCOMP_FIELD))
+        warn_at(w, PATH_KEY(PATH_CHILD(path, "metadata.annotations"), key), SECCOMP_WARNING);
+    warn_of_profiles(w, template, path, &seccomp);
+    if (path)
+        warn_of_profiles(w, template, path, &apparmor);
 }
 
 /* Of several variables with one name only the last counts, unless it builds on the first. */
@@ -130,6 +189,7 @@ void warn_of_pod_template(const struct warner *w, const cJSON *template,
     const cJSON *spec = json_get(template, "spec");
     const struct field_path *at = PATH_CHILD(path, "spec");
     warning_visit(w, template, path, "metadata.annotations", warn_of_annotations);
+    warn_of_profile_annotations(w, template, path);
     for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
         const cJSON *member = json_get(spec, rules[i].member);
         if (member)

@@ -23,8 +23,10 @@ warning_fn warn_of_address, warn_of_service;
 /* node_labels.c */
 warning_fn warn_of_node_labels, warn_of_node_expression, warn_of_topology_key;
 /* pods.c */
-warning_fn warn_of_pod_template, warn_of_fractional_bytes;
+warning_fn warn_of_pod_template, warn_of_pod_apparmor, warn_of_fractional_bytes;
 /* ports.c */
 warning_fn warn_of_ports;
+/* secrets.c */
+warning_fn warn_of_tls_secret;
 /* volumes.c */
 warning_fn warn_of_volume_type, warn_of_volume_paths;

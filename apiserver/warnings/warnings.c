@@ -85,6 +85,7 @@ static const struct {
     {"PersistentVolume", "spec.nodeAffinity.required.nodeSelectorTerms.*.matchExpressions.*",
      warn_of_node_expression, ALWAYS},
     {"PersistentVolumeClaim", "spec.resources.limits|requests", warn_of_fractional_bytes, ALWAYS},
+    {"Secret", "", warn_of_tls_secret, ALWAYS},
     {"Service", "spec.clusterIPs|externalIPs|loadBalancerSourceRanges.*", warn_of_address, ALWAYS},
     {"Service", "spec.loadBalancerIP", warn_of_address, ALWAYS},
     {"Service", "", warn_of_service, ALWAYS},
@@ -103,4 +104,21 @@ void warnings_find(const struct resource *resource, const cJSON *object, const c
     const char *template = resource->pod_template;
     if (template && (!old || (*template && !json_equal_at(object, old, template))))
         warning_visit(&w, object, NULL, template, warn_of_pod_template);
+}
+
+void warnings_find_in_status(const struct resource *resource, const cJSON *object,
+                             void (*warn)(void *context, const char *text), void *context)
+{
+    const struct warner w = {warn, context};
+    if (resource_is_pod(resource))
+        warning_visit(&w, object, NULL, "status.podIPs|hostIPs.*.ip", warn_of_address);
+    else if (!resource->origin && one_of(resource->kind, "Ingress,Service"))
+        warning_visit(&w, object, NULL, "status.loadBalancer.ingress.*.ip", warn_of_address);
+}
+
+void warnings_find_unprepared(const struct resource *resource, const cJSON *object,
+                              void (*warn)(void *context, const char *text), void *context)
+{
+    if (resource_is_pod(resource))
+        warn_of_pod_apparmor(&(struct warner){warn, context}, object, NULL);
 }

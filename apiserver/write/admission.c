@@ -124,6 +124,8 @@ bool write_admit(struct write *w, enum admission_operation operation,
 
 void write_warn(const struct write *w, const cJSON *object, const cJSON *old)
 {
+    if (same_text(w->sub, "status"))
+        warnings_find_in_status(w->r, object, api_warn_fn, w->req);
     if (*w->sub)
         return;
     warnings_find(w->r, object, old, api_warn_fn, w->req);

@@ -10,6 +10,7 @@
 #include "apiserver/auth/rbac.h"
 #include "apiserver/faults/injector.h"
 #include "apiserver/object/defaults.h"
+#include "apiserver/warnings/warnings.h"
 #include "apiserver/write/gated_fields.h"
 #include "apiserver/write/write.h"
 #include "common/base/mem.h"
@@ -123,6 +124,7 @@ static bool note_manager(struct write *w, cJSON *object, struct error **err)
 /* What the server adds to some kinds. */
 static bool add_server_fields(struct write *w, cJSON *object, struct error **err)
 {
+    warnings_find_unprepared(w->r, object, api_warn_fn, w->req);
     return gated_fields_drop(w, object, NULL, err) &&
            (!w->r->prepare || w->r->prepare(object, NULL, NULL, err));
 }

@@ -441,6 +441,7 @@ static char *decode_patched(struct write *w, const struct schema_type *type, cJS
         return wrong;
     if (schema_is_custom(type))
         custom_drop_nulls(type, object);
+    drop_repeated_owners(object, true, api_warn_fn, w->req);
     for (size_t i = 0; w->field_validation == FIELD_VALIDATION_WARN && i < strict->count; i++)
         api_warn(w->req, strict->items[i]);
     return strict->count && w->field_validation == FIELD_VALIDATION_STRICT

@@ -6,6 +6,7 @@
 #include "apiserver/admission/manifests.h"
 #include "apiserver/apply/empty_fields.h"
 #include "apiserver/crd/custom.h"
+#include "apiserver/object/defaults.h"
 #include "apiserver/object/validate.h"
 #include "apiserver/storage/shown.h"
 #include "apiserver/write/write.h"
@@ -97,6 +98,7 @@ cJSON *write_decode(struct write *w, const struct schema_type *type, struct erro
     cJSON *object = decode_body(w, type, err);
     if (object && schema_is_custom(type))
         custom_drop_nulls(type, object);
+    drop_repeated_owners(object, false, api_warn_fn, w->req);
     return object;
 }
 
