@@ -199,19 +199,20 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {"proxy-client-key-file", FLAG_STRING, &c->front_proxy.key_file,
          "Private key file for --proxy-client-cert-file"},
         {"requestheader-client-ca-file", FLAG_STRING, &c->front_proxy.ca_file,
-         "CA file with which aggregated API servers verify --proxy-client-cert-file"},
+         "CA file for verifying proxies that name users in headers, such as "
+         "--proxy-client-cert-file; also published for aggregated API servers"},
         {"requestheader-allowed-names", FLAG_STRINGS, &c->front_proxy.allowed_names,
-         "Common names that aggregated API servers accept in that client certificate"},
+         "Common names that such a proxy's certificate may have (default: any)"},
         {"requestheader-username-headers", FLAG_STRINGS, &c->front_proxy.username_headers,
-         "Headers in which aggregated API servers find the user name (default X-Remote-User)"},
+         "Headers with the user name. Without it, this server accepts no proxy, and publishes "
+         "X-Remote-User"},
         {"requestheader-uid-headers", FLAG_STRINGS, &c->front_proxy.uid_headers,
-         "Headers in which aggregated API servers find the user's UID (default X-Remote-Uid)"},
+         "Headers with the user's UID. Without it, X-Remote-Uid is only published"},
         {"requestheader-group-headers", FLAG_STRINGS, &c->front_proxy.group_headers,
-         "Headers in which aggregated API servers find the user's groups (default "
-         "X-Remote-Group)"},
+         "Headers with the user's groups. Without it, X-Remote-Group is only published"},
         {"requestheader-extra-headers-prefix", FLAG_STRINGS, &c->front_proxy.extra_prefixes,
-         "Prefixes of the headers in which aggregated API servers find the user's extra fields "
-         "(default X-Remote-Extra-)"},
+         "Prefixes of the headers with the user's extra fields. Without it, X-Remote-Extra- is "
+         "only published"},
         {"service-account-key-file", FLAG_STRINGS, &c->service_account_key_file,
          "Files with public or private keys that verify ServiceAccount tokens"},
         {"service-account-signing-key-file", FLAG_STRING, &c->service_account_signing_key_file,

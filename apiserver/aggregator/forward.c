@@ -20,25 +20,10 @@ bool aggregator_takes(const struct api_request *req)
     return r || remote_displaces(i->path);
 }
 
-/* prefixes: joined by commas, or NULL. */
-static bool begins_with_any(const char *name, const char *prefixes)
+static bool is_set_by_us(const char *header)
 {
-    while (prefixes && *prefixes) {
-        size_t n = strcspn(prefixes, ",");
-        if (n && !strncasecmp(name, prefixes, n))
-            return true;
-        prefixes += n + (prefixes[n] == ',');
-    }
-    return false;
-}
-
-static bool names_user(const struct api_request *req, const char *header)
-{
-    const struct front_proxy *f = &req->config->front_proxy;
-    return begins_with_any(header, "X-Remote-,Audit-Id") ||
-           begins_with_any(header, f->username_headers) ||
-           begins_with_any(header, f->uid_headers) || begins_with_any(header, f->group_headers) ||
-           begins_with_any(header, f->extra_prefixes);
+    return !strcasecmp(header, "Audit-Id") ||
+           !strncasecmp(header, "X-Remote-", strlen("X-Remote-"));
 }
 
 /* Blanks around a header's value are dropped by its reader, who would see another name. */
@@ -80,7 +65,7 @@ void aggregator_forward_as_user(struct api_request *req, struct proxy_route rout
     route.path = req->info.path;
     route.trusts_us = true;
     route.headers = headers.data;
-    route.withholds = names_user;
+    route.withholds = is_set_by_us;
     route.refuses_redirects = true;
     proxy_forward(req, &route);
 }

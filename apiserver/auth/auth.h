@@ -1,6 +1,6 @@
 /* Who asks, and what may they do.
  *
- * Authentication: a client certificate of the cluster's CA (CN = user, O = groups), a bearer token,
+ * Authentication: a proxy's headers, a client certificate (CN = user, O = groups), a bearer token,
  * else anonymous. Authorization: system:masters may do all; for others the first authorizer with an
  * opinion decides. Nothing is allowed that no rule allows.
  *
@@ -63,6 +63,9 @@ bool node_graph_has(const char *node, const char *resource, const char *ns, cons
 
 /* Impersonate-User, -Group, -Uid: replaces req->user if the real user may do that. */
 bool auth_impersonate(struct api_request *req, bool may_wait, struct error **err);
+/* For httpd_headers_prefixed(): adds a value to a user's extra fields, a JSON object. The key is
+ * the rest of the header's name in lower case, percent-decoded. */
+void auth_add_extra(void *ctx, const char *rest, const char *value);
 /* Sets req->scope, or fails with 403 Forbidden and Kubernetes' message. AUTH_EXPLAIN notes the
  * decision in the request's annotations. */
 bool auth_authorize_with(struct api_request *req, unsigned flags, struct error **err);

@@ -7,6 +7,7 @@
 #include "apiserver/auth/auth.h"
 #include "apiserver/auth/oidc.h"
 #include "apiserver/auth/rbac.h"
+#include "apiserver/auth/request_header.h"
 #include "apiserver/auth/revocation.h"
 #include "apiserver/auth/token.h"
 #include "apiserver/auth/token_bootstrap.h"
@@ -217,11 +218,16 @@ static void set_certificate_user(struct api_request *req, const char *cn, const 
 bool auth_authenticate(struct api_request *req, bool may_wait, struct error **err)
 {
     struct httpd_request *http = req->http;
+    cleanup_json cJSON *of_proxy = request_header_user(req);
+    if (of_proxy) {
+        set_authenticated(&req->user, of_proxy);
+        return true;
+    }
     const char *cn = httpd_client_cn(http);
     const char *uid =
         feature_enabled(FEATURE_AllowParsingUserUIDFromCertAuth) ? httpd_client_uid(http) : NULL;
     /* A refused certificate leaves the decision to the token, but is never anonymous. */
-    bool is_refused = httpd_client_cert_invalid(http) || (uid && !*uid);
+    bool is_refused = httpd_client_cert_invalid(http) || (uid && !*uid) || (!cn && httpd_proxy_cn(http));
     if (!is_refused && cn && *cn) {
         set_certificate_user(req, cn, uid);
         return true;

@@ -9,8 +9,7 @@
 
 enum { GROUPS_MAX = 64 };
 
-/* Impersonate-Extra-<key>: the key in lower case, percent-decoded. */
-static void add_extra(void *ctx, const char *rest, const char *value)
+void auth_add_extra(void *ctx, const char *rest, const char *value)
 {
     cJSON *extra = ctx;
     cleanup_free char *key = mem_strdup(rest);
@@ -55,7 +54,7 @@ bool auth_impersonate(struct api_request *req, bool may_wait, struct error **err
     const char *uid = httpd_header(http, "Impersonate-Uid");
     cleanup_json cJSON *wanted = cJSON_CreateObject();
     cJSON *extra = json_ensure_object(wanted, "extra");
-    httpd_headers_prefixed(http, "Impersonate-Extra-", add_extra, extra);
+    httpd_headers_prefixed(http, "Impersonate-Extra-", auth_add_extra, extra);
     if (!user || !*user) {
         if (n == 0 && !uid && !extra->child)
             return true;

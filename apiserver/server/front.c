@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "apiserver/aggregator/aggregator.h"
+#include "apiserver/auth/request_header.h"
 #include "apiserver/auth/token.h"
 #include "apiserver/object/random.h"
 #include "apiserver/openapi/serve.h"
@@ -521,6 +522,7 @@ bool server_start(struct api_server *s, const struct api_server_options *o, stru
         .cert_file = o->cert_file,
         .key_file = o->key_file,
         .client_ca_file = o->client_ca_file,
+        .proxy_ca_file = request_header_ca_file(&s->config.front_proxy),
         .http2 = !o->disable_http2,
         .threads = o->io_threads,
         .max_body = MAX_BODY,

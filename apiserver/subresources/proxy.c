@@ -2,6 +2,7 @@
  * it comes; an upgrade becomes a tunnel. Authorization, impersonation and hop-by-hop headers are
  * left out, and redirects and links in HTML are rewritten to lead through the proxy again. Where a
  * pod, service or node is reached is decided in proxy_target.c. */
+#include "apiserver/auth/request_header.h"
 #include "apiserver/backend/backend.h"
 #include "apiserver/subresources/proxy.h"
 #include <stdlib.h>
@@ -53,7 +54,8 @@ static void pass_header(void *ctx, const char *name, const char *value)
     if (hop_by_hop(name) || is_for_us(name) || !strcasecmp(name, "Host") ||
         !strcasecmp(name, "Content-Length") || !strcasecmp(name, "Expect") ||
         !strncasecmp(name, "X-Forwarded-", 12) || !strcasecmp(name, "Sec-WebSocket-Protocol") ||
-        (t->route->withholds && t->route->withholds(t->passage.req, name)))
+        request_header_names_user(t->passage.req, name) ||
+        (t->route->withholds && t->route->withholds(name)))
         return;
     http_add_header(&t->headers, name, value);
 }

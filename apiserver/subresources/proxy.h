@@ -28,7 +28,7 @@ struct proxy_route {
         *prefix; /* where the client sees the server's "/": links are led through it; or NULL */
     const char *headers; /* further lines, made by http_add_header; or NULL */
     /* Is this header of the client kept from the server? May be NULL. */
-    bool (*withholds)(const struct api_request *req, const char *header);
+    bool (*withholds)(const char *header);
     int timeout_ms; /* for the server to take or send the next part; 0: none */
     bool refuses_redirects;
     bool trusts_us; /* to have authorized the query, which it must therefore read as we do */

@@ -318,6 +318,7 @@ static bool load_credentials(struct httpd *h, struct error **err)
     h->files = tls_files_new(&(struct tls_files_options){.cert_file = o->cert_file,
                                                          .key_file = o->key_file,
                                                          .ca_file = o->client_ca_file,
+                                                         .proxy_ca_file = o->proxy_ca_file,
                                                          .crl_file = o->client_crl_file,
                                                          .system_trust = o->require_client_cert,
                                                          .priorities = priorities});
@@ -376,7 +377,7 @@ struct httpd *httpd_start(const struct httpd_options *o, struct error **err)
         h->options.memory_budget = (size_t)HTTPD_DEFAULT_BUDGET_MIB << 20;
     unsigned tenth_ms = h->options.read_timeout_seconds * 100;
     h->sweep_ms = tenth_ms < SWEEP_MS ? (int)tenth_ms : SWEEP_MS;
-    h->asks_certificate = o->client_ca_file || o->require_client_cert;
+    h->asks_certificate = o->client_ca_file || o->proxy_ca_file || o->require_client_cert;
     h->listener = -1;
     pthread_mutex_init(&h->mutex, NULL);
     pthread_cond_init(&h->idle, NULL);
@@ -400,7 +401,7 @@ struct httpd *httpd_start(const struct httpd_options *o, struct error **err)
     }
     /* What was pointed to is the caller's. */
     h->options.address = h->options.cert_file = h->options.key_file = h->options.client_ca_file =
-        h->options.client_crl_file = NULL;
+        h->options.proxy_ca_file = h->options.client_crl_file = NULL;
     return h;
 }
 

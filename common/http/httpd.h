@@ -29,6 +29,7 @@ struct httpd_options {
     const char *cert_file;      /* PEM chain; NULL for plain HTTP */
     const char *key_file;       /* PEM */
     const char *client_ca_file; /* PEM; clients may then present certificates, checked against it */
+    const char *proxy_ca_file;  /* PEM; of certificates that count only for httpd_proxy_cn() */
     const char *client_crl_file; /* PEM; of those certificates, the revoked ones; NULL: none */
     bool require_client_cert;    /* refuse connections without a valid client certificate */
     const struct tls_allowed
@@ -111,6 +112,8 @@ const char *httpd_client_cert_sha256(
     const struct httpd_request *r); /* of the certificate, in hex; "" when none */
 int64_t httpd_client_cert_expiry(const struct httpd_request *r); /* seconds since 1970 */
 bool httpd_client_cert_invalid(const struct httpd_request *r);   /* presented but did not verify */
+/* The common name of a certificate from proxy_ca_file; NULL if the client has presented none. */
+const char *httpd_proxy_cn(const struct httpd_request *r);
 const char *httpd_client_address(const struct httpd_request *r); /* "10.0.0.7:4711" */
 /* The request had valid credentials, so its connection no longer counts against the budget. */
 void httpd_note_authenticated(struct httpd_request *r);

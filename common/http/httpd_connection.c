@@ -144,7 +144,8 @@ static void read_subject(struct httpd_peer *p, gnutls_x509_crt_t cert)
     }
 }
 
-static void check_peer(struct httpd_peer *p, gnutls_session_t session)
+static void check_peer(struct httpd_peer *p, gnutls_session_t session,
+                       const struct tls_credentials *credentials)
 {
     unsigned count = 0;
     const gnutls_datum_t *chain = gnutls_certificate_get_peers(session, &count);
@@ -161,11 +162,18 @@ static void check_peer(struct httpd_peer *p, gnutls_session_t session)
     gnutls_x509_crt_t cert;
     if (gnutls_x509_crt_init(&cert) != GNUTLS_E_SUCCESS)
         return;
-    if (gnutls_x509_crt_import(cert, &chain[0], GNUTLS_X509_FMT_DER) == GNUTLS_E_SUCCESS)
+    unsigned issuers = tls_client_issuers(credentials, session);
+    if (issuers && gnutls_x509_crt_import(cert, &chain[0], GNUTLS_X509_FMT_DER) == GNUTLS_E_SUCCESS)
         read_subject(p, cert);
     else
         p->invalid = true;
     gnutls_x509_crt_deinit(cert);
+    if (issuers & TLS_BY_PROXY_CA)
+        p->proxy_cn = mem_strdup(p->cn);
+    if (!(issuers & TLS_BY_CLIENT_CA)) {
+        free(p->cn);
+        p->cn = NULL;
+    }
 }
 
 /* --- reading and writing --- */
@@ -284,6 +292,7 @@ void httpd_connection_free(struct httpd_connection *c)
     if (c->fd >= 0)
         close(c->fd);
     free(c->peer.cn);
+    free(c->peer.proxy_cn);
     free(c->peer.uid);
     for (char **o = c->peer.orgs; o && *o; o++)
         free(*o);
@@ -375,7 +384,7 @@ static bool shake_hands(struct httpd_connection *c)
         if (!httpd_has_input(c))
             return false;
     }
-    check_peer(&c->peer, c->tls);
+    check_peer(&c->peer, c->tls, c->credentials);
     httpd_track_client(c);
     const struct httpd_options *o = &c->loop->server->options;
     if (o->require_client_cert &&

@@ -65,6 +65,7 @@ struct httpd_peer {
     char address[64];
     bool invalid; /* showed a certificate that is not good */
     char *cn, *uid;
+    char *proxy_cn; /* if a proxy's CA has issued it; cn is NULL unless a client's CA has too */
     char **orgs;
     struct issuance issuance;
     LIST_ENTRY(httpd_connection) tracked; /* httpd_revocation.c */

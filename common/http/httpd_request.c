@@ -357,6 +357,11 @@ const char *httpd_client_cn(const struct httpd_request *r)
     return r->connection->peer.cn;
 }
 
+const char *httpd_proxy_cn(const struct httpd_request *r)
+{
+    return r->connection->peer.invalid ? NULL : r->connection->peer.proxy_cn;
+}
+
 const char *const *httpd_client_orgs(const struct httpd_request *r)
 {
     static const char *const none[] = {NULL};

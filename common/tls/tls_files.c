@@ -14,7 +14,7 @@
 #include "common/tls/subject.h"
 #include "common/tls/system_cas.h"
 
-enum { CERT, KEY, CA, CRL, FILES };
+enum { CERT, KEY, CA, PROXY_CA, CRL, FILES };
 
 /* By these a change is seen, also when another file takes the place within one tick of the clock.
  */
@@ -48,6 +48,10 @@ void tls_credentials_release(struct tls_credentials *c)
         gnutls_certificate_free_credentials(c->x509);
     if (c->priority)
         gnutls_priority_deinit(c->priority);
+    if (c->client_cas)
+        gnutls_x509_trust_list_deinit(c->client_cas, 1);
+    if (c->proxy_cas)
+        gnutls_x509_trust_list_deinit(c->proxy_cas, 1);
     free(c);
 }
 
@@ -57,6 +61,7 @@ struct tls_files *tls_files_new(const struct tls_files_options *o)
     *f = (struct tls_files){.paths = {[CERT] = mem_strdup(o->cert_file),
                                       [KEY] = mem_strdup(o->key_file ? o->key_file : o->cert_file),
                                       [CA] = mem_strdup(o->ca_file),
+                                      [PROXY_CA] = mem_strdup(o->proxy_ca_file),
                                       [CRL] = mem_strdup(o->crl_file)},
                             .pair_text = mem_strdup(o->pair_text),
                             .priorities = mem_strdup(o->priorities),
@@ -78,16 +83,32 @@ void tls_files_free(struct tls_files *f)
     free(f);
 }
 
-/* Returns a GnuTLS code. GnuTLS cannot open the files itself in a confined component. */
-static int load_file(gnutls_certificate_credentials_t x509, const struct tls_files *f, int which)
+/* Returns the number of certificates, or a GnuTLS code. */
+static int load_cas(struct tls_credentials *c, const struct tls_files *f, int which,
+                    const gnutls_datum_t *pem)
 {
+    if (f->paths[PROXY_CA]) {
+        gnutls_x509_trust_list_t *list = which == CA ? &c->client_cas : &c->proxy_cas;
+        int rc = gnutls_x509_trust_list_init(list, 0);
+        if (rc >= 0)
+            rc = gnutls_x509_trust_list_add_trust_mem(*list, pem, NULL, GNUTLS_X509_FMT_PEM, 0, 0);
+        if (rc < 0)
+            return rc;
+    }
+    return gnutls_certificate_set_x509_trust_mem(c->x509, pem, GNUTLS_X509_FMT_PEM);
+}
+
+/* Returns a GnuTLS code. GnuTLS cannot open the files itself in a confined component. */
+static int load_file(struct tls_credentials *c, const struct tls_files *f, int which)
+{
+    gnutls_certificate_credentials_t x509 = c->x509;
     cleanup_buf struct buf text = {0}, key = {0};
     if (!buf_read_file(&text, f->paths[which], NULL) ||
         (which == CERT && !(f->paths[KEY] && buf_read_file(&key, f->paths[KEY], NULL))))
         return GNUTLS_E_FILE_ERROR;
     gnutls_datum_t pem = {(unsigned char *)text.data, (unsigned)text.len};
-    if (which == CA)
-        return gnutls_certificate_set_x509_trust_mem(x509, &pem, GNUTLS_X509_FMT_PEM);
+    if (which == CA || which == PROXY_CA)
+        return load_cas(c, f, which, &pem);
     if (which == CRL)
         return gnutls_certificate_set_x509_crl_mem(x509, &pem, GNUTLS_X509_FMT_PEM);
     gnutls_datum_t key_pem = {(unsigned char *)key.data, (unsigned)key.len};
@@ -105,18 +126,23 @@ static bool load_credentials(const struct tls_files *f, struct tls_credentials *
         rc = gnutls_priority_init(&c->priority, f->priorities, NULL);
     if (rc >= 0 && (ca || f->system_trust)) {
         what = ca ? ca : "the system's authorities";
-        rc = ca ? load_file(c->x509, f, CA)
+        rc = ca ? load_file(c, f, CA)
                 : gnutls_certificate_set_x509_trust_file(c->x509, system_cas_file(),
                                                          GNUTLS_X509_FMT_PEM);
         rc = rc ? rc : GNUTLS_E_NO_CERTIFICATE_FOUND;
     }
+    if (rc >= 0 && f->paths[PROXY_CA]) {
+        what = f->paths[PROXY_CA];
+        rc = load_file(c, f, PROXY_CA);
+        rc = rc ? rc : GNUTLS_E_NO_CERTIFICATE_FOUND;
+    }
     if (rc >= 0 && crl) {
         what = crl;
-        rc = load_file(c->x509, f, CRL);
+        rc = load_file(c, f, CRL);
     }
     if (rc >= 0 && cert) {
         what = cert;
-        rc = load_file(c->x509, f, CERT);
+        rc = load_file(c, f, CERT);
     } else if (rc >= 0 && f->pair_text) {
         gnutls_datum_t text = {(unsigned char *)f->pair_text, (unsigned)strlen(f->pair_text)};
         what = "the certificate and its key";
@@ -227,4 +253,34 @@ bool tls_client_is_allowed(gnutls_session_t session, const struct tls_allowed *a
               any_fits(cert, allowed->hostnames, has_hostname);
     gnutls_x509_crt_deinit(cert);
     return ok;
+}
+
+static bool is_issued_by(gnutls_x509_trust_list_t cas, gnutls_x509_crt_t *chain, unsigned length)
+{
+    gnutls_typed_vdata_st purpose = {GNUTLS_DT_KEY_PURPOSE_OID,
+                                     (unsigned char *)GNUTLS_KP_TLS_WWW_CLIENT, 0};
+    unsigned verdict = 0;
+    return cas &&
+           gnutls_x509_trust_list_verify_crt2(cas, chain, length, &purpose, 1, 0, &verdict, NULL) >=
+               0 &&
+           !verdict;
+}
+
+unsigned tls_client_issuers(const struct tls_credentials *c, gnutls_session_t session)
+{
+    enum { CHAIN_MAX = 16 }; /* GnuTLS verifies no longer one */
+    if (!c->proxy_cas)
+        return TLS_BY_CLIENT_CA;
+    gnutls_x509_crt_t chain[CHAIN_MAX];
+    unsigned count = 0, length = 0, issuers = 0;
+    const gnutls_datum_t *sent = gnutls_certificate_get_peers(session, &count);
+    bool is_read = sent && count && count <= CHAIN_MAX;
+    for (; is_read && length < count && gnutls_x509_crt_init(&chain[length]) >= 0; length++)
+        is_read = gnutls_x509_crt_import(chain[length], &sent[length], GNUTLS_X509_FMT_DER) >= 0;
+    if (is_read && length == count)
+        issuers = (is_issued_by(c->client_cas, chain, length) ? TLS_BY_CLIENT_CA : 0) |
+                  (is_issued_by(c->proxy_cas, chain, length) ? TLS_BY_PROXY_CA : 0);
+    while (length)
+        gnutls_x509_crt_deinit(chain[--length]);
+    return issuers;
 }

@@ -8,7 +8,7 @@ import traceback
 import harness
 
 for name in sys.argv[4:] or ["fairness", "authentication", "authorization", "audit", "tracing", "outbound", "access", "prefix", "admission",
-                             "credentials", "promises"] + ["gates"] * harness.COMPARED:
+                             "credentials", "promises", "objects", "front_proxy"] + ["gates"] * harness.COMPARED:
     for scenario in importlib.import_module(name).SCENARIOS:
         try:
             scenario()
