@@ -33,7 +33,7 @@ struct component_server {
     bool (*healthy)(void *userdata, struct error **why);
     void *userdata;
     struct component_page page, second_page;
-    bool has_client_ca, authorizes_certificates, has_short_paths, has_zpages;
+    bool has_client_ca, has_short_paths, has_zpages;
     char *open_paths;
 };
 
@@ -171,7 +171,7 @@ static enum MHD_Result serve_protected(struct page_request *r)
     if (lists_path(s->open_paths, r->path) || !s->tls)
         return reply_protected(r, 200, "");
     if (s->has_client_ca && tls_client_is_allowed(session_of(r->connection), NULL)) {
-        if (!s->authorizes_certificates)
+        if (!s->client)
             return reply_protected(r, 200, "");
         r->user = component_user_of_certificate(session_of(r->connection));
         return suspend_request(r, review_access);
@@ -394,7 +394,6 @@ struct component_server *component_serve(const struct component_server_options *
     s->has_client_ca = o->client_ca_file != NULL;
     s->open_paths = mem_strdup(o->open_paths);
     s->has_zpages = o->has_zpages;
-    s->authorizes_certificates = o->authorization_kubeconfig && *o->authorization_kubeconfig;
     s->has_short_paths = o->health_port || o->ready_port;
     if ((o->port || s->has_short_paths) && !start_daemon(s, o, err)) {
         tls_files_free(s->tls);

@@ -24,10 +24,8 @@ struct component_server_options {
      * certificate is generated. A cert_file implies this. */
     bool secure;
     const char *cert_file, *key_file, *client_ca_file;
-    /* Reviews the tokens of those who read /metrics; NULL: only client certificates count. */
+    /* Authenticates and authorizes those who read /metrics; NULL: any client certificate counts. */
     struct kube_client *client;
-    /* Unless it is NULL or empty, `client` also authorizes the users of certificates. */
-    const char *authorization_kubeconfig;
     /* Paths that need no credentials, joined by commas; one that ends with "*" is a prefix. Health
      * checks never need any. May be NULL. */
     const char *open_paths;
@@ -42,9 +40,6 @@ struct component_server_options {
 #define FLAG_OPEN_PATHS(variable)                                                                  \
     {"authorization-always-allow-paths", FLAG_STRINGS, variable,                                   \
      "Paths that anybody may read besides the health checks, such as /metrics; a final * matches the rest"}
-#define FLAG_AUTHORIZATION_KUBECONFIG(variable)                                                    \
-    {"authorization-kubeconfig", FLAG_STRING, variable,                                            \
-     "If set, a client certificate alone does not open /metrics: its user needs the permission too. The API is asked with --kubeconfig"}
 /* clang-format on */
 
 struct component_server *component_serve(const struct component_server_options *o,
