@@ -5,6 +5,7 @@
 #include <string.h>
 #include "apiserver/admission/configured.h"
 #include "apiserver/admission/event_rate_limit.h"
+#include "apiserver/admission/limited_resources.h"
 #include "apiserver/admission/manifests.h"
 #include "apiserver/admission/pod_security.h"
 #include "apiserver/config/config_file.h"
@@ -56,7 +57,8 @@ static const char *const names[PLUGINS_COUNT] = {
     [POD_NODE_SELECTOR] = "PodNodeSelector",
     [POD_TOLERATION_RESTRICTION] = "PodTolerationRestriction",
 };
-/* On by default in Kubernetes 1.36, so a complete list of plugins names them. */
+/* On by default in Kubernetes 1.36, so a complete list of plugins names them. They do nothing while
+ * the feature gate GenericWorkload is off, and Skiff cannot turn it on. */
 static const char idle[] = "JobValidation,PodGroupProtection,PodGroupWorkloadExists";
 
 /* Constant after admission_configure(). */
@@ -85,9 +87,7 @@ static bool switch_plugins(const char *flag, const char *list, bool on, struct e
             i++;
         if (i < PLUGINS_COUNT) {
             state[i] = on ? ENABLED : DISABLED;
-        } else if (one_of(name, idle)) {
-            log_warn("Ignoring an admission plugin that is not implemented", "plugin", name);
-        } else {
+        } else if (!one_of(name, idle)) {
             error_setf(err, "--%s: plugin \"%s\" is unknown", flag, name);
             return false;
         }
@@ -161,6 +161,17 @@ static bool configure_pod_security(const cJSON *configuration, struct error **er
            pod_security_configure(configuration, err);
 }
 
+#define RESOURCE_QUOTA_SHAPE                                                                       \
+    "{apiVersion: string, kind: string, limitedResources: [{apiGroup: string, resource: string, "  \
+    "matchContains: [string], matchScopes: [{scopeName: string, operator: string, "                \
+    "values: [string]}]}]}"
+
+static bool configure_resource_quota(const cJSON *configuration, struct error **err)
+{
+    return has_shape(configuration, "configuration", RESOURCE_QUOTA_SHAPE, err) &&
+           limited_resources_configure(configuration, err);
+}
+
 static const struct configurable {
     enum admission_plugin plugin;
     bool (*configure)(const cJSON *configuration, struct error **err);
@@ -172,6 +183,7 @@ static const struct configurable {
     {POD_NODE_SELECTOR, node_selector_configure, false, "podNodeSelectorPluginConfig"},
     {POD_SECURITY, configure_pod_security, false, NULL},
     {POD_TOLERATION_RESTRICTION, toleration_restriction_configure, false, NULL},
+    {RESOURCE_QUOTA, configure_resource_quota, false, NULL},
 };
 
 /* Adds each plugin's configuration to `parts`, under the plugin's name. */
@@ -241,9 +253,8 @@ static void report_unused(const cJSON *part)
     cleanup_free char *setting = mem_printf("the admission configuration of %s", part->string);
     if (plugin == PLUGINS_COUNT)
         unenforced_report(setting, "No plugin has this name; if it is mistyped, defaults apply");
-    else if (admission_runs(plugin) && (cJSON_GetArraySize(json_get(part, "limitedResources")) ||
-                                        *json_str_or(part, "kubeConfigFile", "")))
-        unenforced_report(setting, "The plugin runs without limitedResources and kubeConfigFile");
+    else if (admission_runs(plugin) && *json_str_or(part, "kubeConfigFile", ""))
+        unenforced_report(setting, "The plugin runs without kubeConfigFile");
     else
         log_warn("Ignoring the configuration of an admission plugin", "plugin", part->string);
 }

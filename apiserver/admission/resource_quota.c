@@ -3,6 +3,7 @@
  * both take the last place; a controller counts anew when objects go. */
 #include <string.h>
 #include "apiserver/admission/builtin.h"
+#include "apiserver/admission/limited_resources.h"
 #include "common/json/json.h"
 #include "common/json/json_index.h"
 #include "common/base/mem.h"
@@ -261,6 +262,7 @@ bool resource_quota_validate(struct admission_request *request, struct error **e
                              check_against_quota, &a);
     if (!ok)
         error_move(err, a.error);
+    ok = ok && (is_status(&a) || limited_resources_validate(request, err));
     ok = ok && (request->dry_run || take_all(&a, err));
     request->is_charged = ok;
     cJSON_Delete(a.usage);

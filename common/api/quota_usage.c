@@ -292,6 +292,13 @@ static bool scope_matches(const char *scope, const cJSON *requirement, const cha
            claim_matches_scope(scope, requirement, object);
 }
 
+bool quota_scope_matches(const cJSON *requirement, const char *group, const char *plural,
+                         const cJSON *object)
+{
+    return !*group &&
+           scope_matches(json_str_or(requirement, "scopeName", ""), requirement, plural, object);
+}
+
 bool quota_in_scope(const cJSON *quota, const char *group, const char *plural, const cJSON *object)
 {
     const cJSON *each;
@@ -300,7 +307,7 @@ bool quota_in_scope(const cJSON *quota, const char *group, const char *plural, c
             !scope_matches(each->valuestring, NULL, plural, object))
             return false;
     cJSON_ArrayForEach (each, json_path(quota, "spec.scopeSelector.matchExpressions"))
-        if (*group || !scope_matches(json_str_or(each, "scopeName", ""), each, plural, object))
+        if (!quota_scope_matches(each, group, plural, object))
             return false;
     return true;
 }

@@ -17,3 +17,6 @@ void quota_add_usage(const char *group, const char *plural, const cJSON *object,
 bool quota_pod_is_charged(const cJSON *pod);
 /* Only pods and PersistentVolumeClaims can be in a quota that has scopes. */
 bool quota_in_scope(const cJSON *quota, const char *group, const char *plural, const cJSON *object);
+/* The same for one requirement of a scope selector. */
+bool quota_scope_matches(const cJSON *requirement, const char *group, const char *plural,
+                         const cJSON *object);

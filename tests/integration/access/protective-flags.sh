@@ -47,8 +47,8 @@ echo "-- protective settings that are ignored"
 reports '--egress-selector-config-file --tls-sni-cert-key' apiserver --egress_selector_config_file /a --tls-sni-cert-key={a,b},c
 check_output "the warning says so" 'Ignoring a protective setting.*egress-selector-config-file.*connects directly' cat "$WORK/log"
 reports 'the admission configuration of PodSecurty' apiserver "$(admission_config '{name: PodSecurty}, {name: EventRateLimit}')"
-reports 'the admission configuration of ResourceQuota' apiserver \
-    "$(admission_config '{name: ResourceQuota, configuration: {limitedResources: [{resource: pods}]}}')"
+reports 'the admission configuration of ValidatingAdmissionWebhook' apiserver \
+    "$(admission_config '{name: ValidatingAdmissionWebhook, configuration: {kubeConfigFile: /a}}')"
 echo '--- {apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration,
     resources: [{resources: [secret, configmaps, deployments.apps], providers: [{identity: {}}]}]}' >"$WORK/encryption.yaml"
 reports 'the encryption of "secret"' apiserver --encryption-provider-config="$WORK/encryption.yaml"

@@ -218,4 +218,30 @@ def refusals():
                   'configmaps "x" is forbidden: admission control is denying all modifications')
 
 
-SCENARIOS = [optional_plugins, provisioning_and_legacy_file, without_namespace_lifecycle, stale_updates, refusals]
+def limited_resources():
+    def quota(name, hard, **spec):
+        ask(f"{NAMESPACES}/default/resourcequotas", {"metadata": {"name": name}, "spec": {"hard": hard, **spec}})
+        ask(f"{NAMESPACES}/default/resourcequotas/{name}/status", {"status": {"hard": hard, "used": dict.fromkeys(hard, "0")}}, "PATCH")
+
+    def service(kind):
+        return ask(f"{NAMESPACES}/default/services?dryRun=All", {"metadata": {"name": "limited"}, "spec": {"type": kind, "ports": [{"port": 80}]}})
+
+    def critical_pod():
+        return ask(PODS + "?dryRun=All", {"metadata": {"name": "critical"}, "spec": {"containers": [{"name": "c", "image": "i"}], "priorityClassName": critical}})
+
+    critical = "system-node-critical"
+    scope = {"scopeName": "PriorityClass", "operator": "In", "values": [critical, "other"]}
+    limited = [{"resource": "pods", "matchScopes": [scope]}, {"resource": "services", "matchContains": ["nodeports", "loadbalancers"]}]
+    with server("--disable-admission-plugins=ServiceAccount",
+                config(ResourceQuota={"apiVersion": CONFIG, "kind": "ResourceQuotaConfiguration", "limitedResources": limited})):
+        wait_for(lambda: ask("/apis/scheduling.k8s.io/v1/priorityclasses/" + critical).status == 200)
+        check("what is not limited needs no quota", [pod().status, service("ClusterIP").status], [201, 201])
+        refused("a limited resource needs a quota", service("LoadBalancer"), "insufficient quota to consume: services.loadbalancers,services.nodeports")
+        refused("a limited scope needs a quota", critical_pod(), "insufficient quota to match these scopes: [{PriorityClass In [system-node-critical other]}]", 500)
+        quota("ports", {"services.nodeports": "9"})
+        quota("critical", {"pods": "9"}, scopeSelector={"matchExpressions": [scope]})
+        wait_for(lambda: service("NodePort").status == critical_pod().status == 201)
+        refused("a quota covers only what it names", service("LoadBalancer"), "insufficient quota to consume: services.loadbalancers")
+
+
+SCENARIOS = [limited_resources, optional_plugins, provisioning_and_legacy_file, without_namespace_lifecycle, stale_updates, refusals]
