@@ -33,8 +33,10 @@ static void count_dispatched(const struct flow_ticket *t)
     flow_observe(&c->waited, t->entry.started_us - t->entry.arrived_us);
 }
 
-static void count_rejected(const struct flow_ticket *t, enum flow_rejection why)
+static void count_rejected(struct flow_ticket *t, enum flow_rejection why)
 {
+    t->retry_after =
+        retry_after_rejection(&t->schema->level->retry_after, time_monotonic_us() / 1000000);
     t->schema->counts.rejected[why]++;
     t->schema->level->rejected++;
     t->schema->level->timed_out += why == REJECTED_TIME_OUT;
@@ -69,6 +71,14 @@ static int capped_seats(const struct priority_level *l, int seats)
     return most < 1 ? 1 : seats > most ? (int)most : seats;
 }
 
+static void expire_at(int64_t deadline_us)
+{
+    if (deadline_us < dispatcher.expiry_us) {
+        dispatcher.expiry_us = deadline_us;
+        pthread_cond_signal(&dispatcher.wake);
+    }
+}
+
 enum queue_verdict flowcontrol_enter(struct flow_ticket *t, int64_t max_wait_ms)
 {
     pthread_mutex_lock(&flow_state.mutex);
@@ -80,27 +90,39 @@ enum queue_verdict flowcontrol_enter(struct flow_ticket *t, int64_t max_wait_ms)
     t->level_number = l->number;
     t->entry.flow = hash ^ (hash >> 32); /* FNV's low bits are its weakest */
     t->entry.seats = capped_seats(l, t->entry.seats);
-    t->entry.deadline_us = now + max_wait_ms * 1000;
+    flow_histogram_add(&s->counts.seats, flow_seat_bounds, t->entry.seats, 1);
+    t->entry.deadline_us = t->is_cancelled ? now : now + max_wait_ms * 1000;
     enum queue_verdict verdict = queue_set_add(&l->set, &t->entry, now);
     if (verdict == QUEUE_WAITS && dispatcher.stopping) {
         queue_set_remove(&l->set, &t->entry, now);
         verdict = QUEUE_NO_SEAT;
     }
+    if (t->entry.queue >= 0 && (verdict == QUEUE_EXECUTES || verdict == QUEUE_WAITS))
+        flow_histogram_add(&s->counts.queue_lengths, flow_queue_length_bounds,
+                           verdict == QUEUE_WAITS ? l->set.queues[t->entry.queue].waiting : 1, 1);
     if (verdict == QUEUE_EXECUTES) {
         count_dispatched(t);
     } else if (verdict == QUEUE_WAITS) {
         s->counts.waiting++;
         s->counts.waiting_seats += t->entry.seats;
-        if (t->entry.deadline_us < dispatcher.expiry_us) {
-            dispatcher.expiry_us = t->entry.deadline_us;
-            pthread_cond_signal(&dispatcher.wake);
-        }
+        expire_at(t->entry.deadline_us);
         fill_seats(l, now);
     } else {
         count_rejected(t, verdict == QUEUE_FULL ? REJECTED_QUEUE_FULL : REJECTED_CONCURRENCY);
     }
     pthread_mutex_unlock(&flow_state.mutex);
     return verdict;
+}
+
+/* As in Kubernetes, the request counts as one that has waited too long. */
+void flowcontrol_cancel(struct flow_ticket *t)
+{
+    pthread_mutex_lock(&flow_state.mutex);
+    t->is_cancelled = true;
+    t->entry.deadline_us = 0;
+    if (t->schema && !t->entry.executing)
+        expire_at(time_monotonic_us() + EXPIRY_STEP_US);
+    pthread_mutex_unlock(&flow_state.mutex);
 }
 
 void flowcontrol_add_headers(const struct flow_ticket *t, struct httpd_request *http)

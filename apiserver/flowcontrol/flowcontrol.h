@@ -11,6 +11,8 @@ struct flow_ticket {
     struct api_request *request; /* set by the caller */
     struct flow_schema *schema;  /* from flowcontrol_enter to flowcontrol_leave; else NULL */
     unsigned level_number;       /* tells priority levels apart */
+    int retry_after;             /* seconds, once it is rejected */
+    bool is_cancelled;
 };
 
 /* Told of a queued request that it has its seats or has waited too long. Must not block. */
@@ -25,6 +27,9 @@ void flowcontrol_configure(const cJSON *levels, const cJSON *schemas);
 
 /* After QUEUE_WAITS the request belongs to whoever is told by `resume`. Never blocks. */
 enum queue_verdict flowcontrol_enter(struct flow_ticket *t, int64_t max_wait_ms);
+/* Says that the client has left, so that the request is rejected instead of waiting. Call it on any
+ * thread, before or after flowcontrol_enter. Never blocks. */
+void flowcontrol_cancel(struct flow_ticket *t);
 /* Adds the X-Kubernetes-PF-* headers of a ticket that has entered. */
 void flowcontrol_add_headers(const struct flow_ticket *t, struct httpd_request *http);
 /* Gives the seats back, if it has any. Once for every ticket that has entered. */

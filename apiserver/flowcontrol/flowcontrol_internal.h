@@ -2,6 +2,7 @@
 #pragma once
 #include <pthread.h>
 #include "apiserver/flowcontrol/flowcontrol.h"
+#include "apiserver/flowcontrol/retry_after.h"
 
 /* Lives as long as it is configured or a flow schema refers to it. */
 struct priority_level {
@@ -14,18 +15,14 @@ struct priority_level {
     struct seat_demand demand;     /* in the last period */
     double smoothed_demand;
     uint64_t dispatched, rejected, timed_out;
+    struct retry_after retry_after;
 };
 
 enum flow_rejection { REJECTED_QUEUE_FULL, REJECTED_CONCURRENCY, REJECTED_TIME_OUT, REJECTIONS };
-enum { DURATION_BUCKETS = 13 };
-struct flow_durations {
-    uint64_t counts[DURATION_BUCKETS], count;
-    double sum;
-};
 /* What has changed since the metrics were last published. */
 struct flow_counts {
     int64_t rejected[REJECTIONS], waiting, waiting_seats, executing, executing_seats;
-    struct flow_durations waited, waited_in_vain, executed;
+    struct flow_histogram waited, waited_in_vain, executed, queue_lengths, seats;
 };
 
 /* Lives as long as it is configured or a ticket refers to it. */
@@ -70,5 +67,5 @@ void flow_measure_demand(struct priority_level *levels, int64_t now_us);
 void flow_share_seats(struct priority_level *levels);
 
 /* --- metrics.c --- */
-void flow_observe(struct flow_durations *d, int64_t microseconds);
+void flow_observe(struct flow_histogram *h, int64_t microseconds);
 void flow_publish_counts(struct flow_schema *s);

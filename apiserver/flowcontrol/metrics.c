@@ -4,32 +4,74 @@
 #include "apiserver/flowcontrol/flowcontrol_internal.h"
 #include "common/program/component.h"
 #include "common/base/mem.h"
+#include "common/base/timefmt.h"
 
 #define PREFIX "apiserver_flowcontrol_"
 #define LABELS "flow_schema,priority_level"
 
-static const double bounds[DURATION_BUCKETS] = {0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1,
-                                                2,     5,    10,   15,  30,  0};
-
-void flow_observe(struct flow_durations *d, int64_t microseconds)
+void flow_observe(struct flow_histogram *h, int64_t microseconds)
 {
-    double seconds = (double)microseconds * 1e-6;
-    size_t i = 0;
-    while (i < DURATION_BUCKETS - 1 && seconds > bounds[i])
-        i++;
-    d->counts[i]++;
-    d->count++;
-    d->sum += seconds;
+    flow_histogram_add(h, flow_duration_bounds, (double)microseconds * 1e-6, 1);
 }
 
-static void publish_waits(const char *execute, const char *labels, const struct flow_durations *d)
+struct histogram_row {
+    const char *name, *help, *label_names;
+    const char
+        *first_label; /* its value with the separator, if it precedes the usual ones; or "" */
+    const double *bounds;
+    const struct flow_histogram *observed;
+};
+
+static void publish_histograms(const struct histogram_row *rows, size_t count, const char *labels)
 {
-    cleanup_free char *all = mem_printf("%s\x1f%s", execute, labels);
-    struct metric *m =
-        metric_new(METRIC_HISTOGRAM, PREFIX "request_wait_duration_seconds",
-                   "Time that requests spent in a queue.", "execute," LABELS, bounds);
-    if (d->count)
-        metric_observe_counts(m, all, d->counts, d->sum);
+    for (const struct histogram_row *row = rows; row < rows + count; row++) {
+        cleanup_free char *all = mem_printf("%s%s", row->first_label, labels);
+        struct metric *m =
+            metric_new(METRIC_HISTOGRAM, row->name, row->help, row->label_names, row->bounds);
+        if (row->observed->count)
+            metric_observe_counts(m, all, row->observed->counts, row->observed->sum);
+    }
+}
+
+static void publish_observations(const char *labels, const struct flow_counts *c)
+{
+    static const char waits[] = PREFIX "request_wait_duration_seconds",
+                      waits_help[] = "Time that requests spent in a queue.";
+    const struct histogram_row rows[] = {
+        {waits, waits_help, "execute," LABELS, "true\x1f", flow_duration_bounds, &c->waited},
+        {waits, waits_help, "execute," LABELS, "false\x1f", flow_duration_bounds,
+         &c->waited_in_vain},
+        {PREFIX "request_execution_seconds", "Time that requests held their seats.", LABELS, "",
+         flow_duration_bounds, &c->executed},
+        {PREFIX "request_queue_length_after_enqueue",
+         "Length of a queue after a request has joined it.", LABELS, "", flow_queue_length_bounds,
+         &c->queue_lengths},
+        {PREFIX "work_estimated_seats", "Seats that requests were estimated to need.", LABELS, "",
+         flow_seat_bounds, &c->seats},
+    };
+    publish_histograms(rows, ARRAY_LEN(rows), labels);
+}
+
+static void publish_utilization(struct priority_level *l)
+{
+    static const char requests[] = PREFIX "priority_level_request_utilization",
+                      requests_help[] = "Requests as a fraction of their limit, each nanosecond.";
+    struct utilization *u = &l->set.utilization;
+    const struct histogram_row rows[] = {
+        {PREFIX "priority_level_seat_utilization",
+         "Seats in use as a fraction of the limit, each nanosecond.", "phase,priority_level",
+         "executing\x1f", flow_seat_utilization_bounds, &u->seats},
+        {requests, requests_help, "phase,priority_level", "executing\x1f",
+         flow_request_utilization_bounds, &u->executing},
+        {requests, requests_help, "phase,priority_level", "waiting\x1f",
+         flow_request_utilization_bounds, &u->waiting},
+        {PREFIX "demand_seats",
+         "Seats in use or waited for as a fraction of the limit, each nanosecond.",
+         "priority_level", "", flow_demand_bounds, &u->demand},
+    };
+    queue_set_advance(&l->set, time_monotonic_us());
+    publish_histograms(rows, ARRAY_LEN(rows), l->name);
+    *u = (struct utilization){0};
 }
 
 static void publish_rejections(const char *labels, const struct flow_counts *c)
@@ -69,15 +111,11 @@ void flow_publish_counts(struct flow_schema *s)
         metric_add(metric_new(rows[i].type, rows[i].name, rows[i].help, LABELS, NULL), labels,
                    (double)rows[i].change);
     publish_rejections(labels, c);
-    publish_waits("true", labels, &c->waited);
-    publish_waits("false", labels, &c->waited_in_vain);
-    metric_observe_counts(metric_new(METRIC_HISTOGRAM, PREFIX "request_execution_seconds",
-                                     "Time that requests held their seats.", LABELS, bounds),
-                          labels, c->executed.counts, c->executed.sum);
+    publish_observations(labels, c);
     s->counts = (struct flow_counts){0};
 }
 
-static void publish_level(const struct priority_level *l)
+static void publish_level(struct priority_level *l)
 {
     const struct {
         const char *name, *help;
@@ -97,6 +135,7 @@ static void publish_level(const struct priority_level *l)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++)
         metric_set(metric_new(METRIC_GAUGE, rows[i].name, rows[i].help, "priority_level", NULL),
                    l->name, rows[i].value);
+    publish_utilization(l);
 }
 
 void flowcontrol_publish_metrics(void)
@@ -106,7 +145,7 @@ void flowcontrol_publish_metrics(void)
         flow_publish_counts(s);
     for (struct flow_schema *s = flow_state.retired; s; s = s->next)
         flow_publish_counts(s);
-    for (const struct priority_level *l = flow_state.levels; l; l = l->next)
+    for (struct priority_level *l = flow_state.levels; l; l = l->next)
         publish_level(l);
     pthread_mutex_unlock(&flow_state.mutex);
 }

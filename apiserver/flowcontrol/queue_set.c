@@ -24,11 +24,27 @@ static int64_t seats_demanded(const struct queue_set *s)
     return (int64_t)s->waiting_seats + s->executing_seats;
 }
 
+static void add_utilization(struct queue_set *s, uint64_t nanoseconds)
+{
+    struct utilization *u = &s->utilization;
+    double limit = fmax(1, (double)s->limit),
+           room = fmax(1, (double)s->queue_count * s->queue_length);
+    flow_histogram_add(&u->seats, flow_seat_utilization_bounds, s->executing_seats / limit,
+                       nanoseconds);
+    flow_histogram_add(&u->demand, flow_demand_bounds, (double)seats_demanded(s) / limit,
+                       nanoseconds);
+    flow_histogram_add(&u->executing, flow_request_utilization_bounds, s->executing / limit,
+                       nanoseconds);
+    flow_histogram_add(&u->waiting, flow_request_utilization_bounds, s->waiting / room,
+                       nanoseconds);
+}
+
 /* Accounts for the time since the last change. */
-static void advance_time(struct queue_set *s, int64_t now_us)
+void queue_set_advance(struct queue_set *s, int64_t now_us)
 {
     double seconds = (double)(now_us - s->now_us) * 1e-6;
     int64_t seats = seats_demanded(s);
+    add_utilization(s, (uint64_t)(now_us - s->now_us) * 1000);
     s->now_us = now_us;
     if (seats > s->demand.peak)
         s->demand.peak = seats;
@@ -114,7 +130,7 @@ static void dequeue_entry(struct queue_set *s, struct queue_entry *e)
 
 enum queue_verdict queue_set_add(struct queue_set *s, struct queue_entry *e, int64_t now_us)
 {
-    advance_time(s, now_us);
+    queue_set_advance(s, now_us);
     e->arrived_us = now_us;
     e->arrived_r = s->r;
     e->queue = s->queue_count ? shortest_queue_of_hand(s, e->flow) : -1;
@@ -142,7 +158,7 @@ enum queue_verdict queue_set_add(struct queue_set *s, struct queue_entry *e, int
 
 void queue_set_remove(struct queue_set *s, struct queue_entry *e, int64_t now_us)
 {
-    advance_time(s, now_us);
+    queue_set_advance(s, now_us);
     TAILQ_REMOVE(&s->entries, e, link);
     if (e->executing)
         count_executing(s, e, -1,
@@ -172,7 +188,7 @@ struct queue_entry *queue_set_dispatch(struct queue_set *s, int64_t now_us)
     }
     if (!next || !has_seats(s, next->seats))
         return NULL;
-    advance_time(s, now_us);
+    queue_set_advance(s, now_us);
     s->last_served = next->queue;
     dequeue_entry(s, next);
     start_entry(s, next);
@@ -181,7 +197,7 @@ struct queue_entry *queue_set_dispatch(struct queue_set *s, int64_t now_us)
 
 struct seat_demand queue_set_end_period(struct queue_set *s, int64_t now_us)
 {
-    advance_time(s, now_us);
+    queue_set_advance(s, now_us);
     struct seat_demand d = {.peak = s->demand.peak};
     if (s->demand.seconds > 0) {
         d.mean = s->demand.sum / s->demand.seconds;

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
+#include "apiserver/flowcontrol/histogram.h"
 
 enum { QUEUES_MAX = 4096, HAND_MAX = 16 };
 
@@ -31,6 +32,13 @@ struct seat_demand {
     double mean, deviation;
 };
 
+/* For how many nanoseconds each ratio had each value. */
+struct utilization {
+    struct flow_histogram seats, demand; /* in use, and also waited for; of the limit */
+    struct flow_histogram executing;     /* requests, of the limit */
+    struct flow_histogram waiting;       /* requests, of the room in all queues */
+};
+
 struct queue_set {
     /* The owner sets these, and may change them at any time. */
     bool exempt;
@@ -49,6 +57,7 @@ struct queue_set {
         int64_t peak;
         double seconds, sum, squares;
     } demand;
+    struct utilization utilization; /* the owner may reset it */
 };
 
 /* What a request is taken to last until it has finished. */
@@ -65,3 +74,5 @@ void queue_set_remove(struct queue_set *s, struct queue_entry *e, int64_t now_us
 struct queue_entry *queue_set_dispatch(struct queue_set *s, int64_t now_us);
 /* The demand since the last call. */
 struct seat_demand queue_set_end_period(struct queue_set *s, int64_t now_us);
+/* Brings the utilization up to date. */
+void queue_set_advance(struct queue_set *s, int64_t now_us);

@@ -12,6 +12,7 @@
 #include "apiserver/tracing/denials.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "common/http/httpd_waiting.h"
 
 enum { OBJECTS_PER_SEAT = 100, SEATS_MAX = 10, QUEUE_WAIT_MAX_MS = 60000 };
 
@@ -46,8 +47,10 @@ static void authorize_on_worker(struct server_request *q)
 void request_seated(struct api_request *req, bool seated)
 {
     struct server_request *q = (struct server_request *)req;
-    if (q->ticket.entry.arrived_us)
+    if (q->ticket.entry.arrived_us) {
         q->queued_us = time_monotonic_us() - q->ticket.entry.arrived_us;
+        httpd_on_abandoned(req->http, NULL, NULL);
+    }
     if (!seated) {
         reply_too_many_done(q);
         return;
@@ -76,6 +79,11 @@ static int estimate_seats(const struct api_request *req)
     return seats > SEATS_MAX ? SEATS_MAX : (int)seats;
 }
 
+static void cancel_ticket(void *ticket)
+{
+    flowcontrol_cancel(ticket);
+}
+
 static void claim_seats(struct server_request *q)
 {
     enum queue_verdict verdict = QUEUE_EXECUTES;
@@ -84,6 +92,7 @@ static void claim_seats(struct server_request *q)
         int64_t wait_ms = query_timeout_ms(q->pub.http, q->server->request_timeout_ms) / 4;
         q->ticket.request = &q->pub;
         q->ticket.entry.seats = estimate_seats(&q->pub);
+        httpd_on_abandoned(q->pub.http, cancel_ticket, &q->ticket);
         verdict = flowcontrol_enter(&q->ticket,
                                     wait_ms < QUEUE_WAIT_MAX_MS ? wait_ms : QUEUE_WAIT_MAX_MS);
     }

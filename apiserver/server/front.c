@@ -130,7 +130,8 @@ void reply_too_many_done(struct server_request *q)
     cleanup_error struct error *err = NULL;
     error_set(&err, 429, "TooManyRequests",
               "the server has received too many requests and has asked us to try again later");
-    err->details = mem_strdup("{\"retryAfterSeconds\":1}");
+    err->details = mem_printf("{\"retryAfterSeconds\":%d}",
+                              q->ticket.retry_after ? q->ticket.retry_after : 1);
     q->terminated = true;
     reply_error_done(q, err);
 }

@@ -132,6 +132,26 @@ START_TEST(mandatory_objects_need_not_be_stored)
 }
 END_TEST
 
+START_TEST(retry_after_follows_the_rejections)
+{
+    struct retry_after r = {0};
+    int64_t now = 100;
+    for (; now < 110; now++)
+        ck_assert_int_eq(retry_after_rejection(&r, now), 1);
+    int seconds = 1;
+    for (; now < 200; now++) {
+        for (int i = 0; i < 4; i++) {
+            int next = retry_after_rejection(&r, now);
+            ck_assert(next == seconds || next == 2 * seconds);
+            seconds = next;
+        }
+    }
+    ck_assert_int_eq(seconds, 32);
+    while (seconds > 1)
+        ck_assert_int_eq(retry_after_rejection(&r, now += 60), --seconds);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("flowcontrol");
@@ -142,6 +162,7 @@ int main(void)
     tcase_add_test(t, a_wide_request_executes_alone);
     tcase_add_test(t, seats_are_lent_and_reclaimed);
     tcase_add_test(t, mandatory_objects_need_not_be_stored);
+    tcase_add_test(t, retry_after_follows_the_rejections);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

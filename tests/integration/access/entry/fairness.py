@@ -2,7 +2,7 @@
 import base64
 import threading
 
-from harness import MAPS, MOCK, OURS, PKI, acting_as, apiserver, ask, calls, check, in_background, metric, observe, review_webhook, routes, wait_for
+from harness import MAPS, MOCK, OURS, PKI, acting_as, apiserver, ask, calls, check, connect, in_background, metric, observe, review_webhook, routes, wait_for
 
 SCHEMAS, LEVELS = (f"/apis/flowcontrol.apiserver.k8s.io/v1/{r}" for r in ("flowschemas", "prioritylevelconfigurations"))
 LEASE = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/x"
@@ -89,12 +89,25 @@ def defaults_and_queues():
         check("the noisy flow fills only its hand", sorted(int(q["PendingRequests"]) for q in dump("dump_queues"))[-4:], [0, 1, 3, 3])
         check("dump_requests shows who waits", [r["APIPath"] for r in dump("dump_requests?includeRequestDetails=1") if r["UserName"] == "quiet"], ["/slow/0"])
         check("metrics count who waits", metric("flowcontrol_current_inqueue_requests", '"queued"'), 7)
+        leaving = connect()
+        leaving.request("GET", "/slow/leaving", headers=acting_as("leaving", "queued"))
+        wait_for(lambda: waiting("queued") == 8)
+        leaving.close()
+        wait_for(lambda: waiting("queued") == 7)
+        check("a request leaves its queue with its client", "leaving" in served, False)
+        for name, labels, bound in [("priority_level_seat_utilization", ['"executing"'], "0.99"), ("priority_level_request_utilization", ['"waiting"'], "0.03"),
+                                    ("demand_seats", [], "2")]:
+            check(f"{name} shows the load", metric(f"flowcontrol_{name}_bucket", '"queued"', f'le="{bound}"', *labels) <
+                  metric(f"flowcontrol_{name}_count", '"queued"', *labels))
+        check("histograms show queue lengths and seats", [metric(f"flowcontrol_{name}_sum", '"queued"') >= 9
+                                                          for name in ("request_queue_length_after_enqueue", "work_estimated_seats")], [True, True])
         ask(LEVELS + "/queued", method="DELETE")
         wait_for(lambda: dangling("queued")["status"] == "True")
+        rejections = [metric("flowcontrol_rejected_requests_total", *labels) for labels in (["queue-full"], ['"rejecting"', "concurrency-limit"], ["time-out"])]
+        check("metrics count rejections", rejections, [1, 1, 2])
+        check("Retry-After grows while a level keeps rejecting", wait_for(lambda: int(slow("second", "rejecting", 1).result().headers["Retry-After"]) - 1), 1)
         gate.set()
         check("a deleted level serves what it had queued", {h.result().status for h in held}, {404})
-        check("metrics count rejections", [metric("flowcontrol_rejected_requests_total", *labels) for labels in (
-            ["queue-full"], ['"rejecting"', "concurrency-limit"], ["time-out"])], [1, 1, 1])
         wait_for(lambda: all(row["PriorityLevelName"] != "queued" for row in dump("dump_priority_levels")))
 
         ask(SCHEMAS + "/probes", method="DELETE")
