@@ -8,7 +8,9 @@
 #include "common/program/component.h"
 #include "common/api/conditions.h"
 #include "common/json/json.h"
+#include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/tls/tls_verify.h"
 #include "common/base/text.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
@@ -137,8 +139,8 @@ static bool check_service(const struct remote_api *r, struct error **err)
 /* --- the server --- */
 
 /* *document stays NULL when a good answer is no JSON. */
-static bool get_document(struct remote_api *r, const char *path, cJSON **document,
-                         struct error **err)
+static bool get_document(struct remote_api *r, const struct backend *backend, const char *path,
+                         cJSON **document, struct error **err)
 {
     cleanup_free char *server = remote_server(r, err);
     if (!server)
@@ -152,7 +154,7 @@ static bool get_document(struct remote_api *r, const char *path, cJSON **documen
                              .timeout_ms = ANSWER_MS,
                              .body_max = DOCUMENT_BYTES_MAX};
     cleanup_http_response struct http_response answer = {0};
-    bool answered = http_exchange(r->backend.http, &q, &answer, err);
+    bool answered = http_exchange(backend->http, &q, &answer, err);
     if (answered && answer.status / 100 == 2) {
         *document = json_parse(buf_str(&answer.body), answer.body.len, NULL);
         return true;
@@ -169,18 +171,35 @@ static void refresh_openapi(struct remote_api *r, const char *prefix)
     cleanup_free char *path = mem_printf("/openapi/v3%s", prefix);
     cleanup_json cJSON *v2 = NULL;
     cleanup_json cJSON *v3 = NULL;
-    if (get_document(r, path, &v3, NULL) && json_str(v3, "openapi"))
+    if (get_document(r, &r->backend, path, &v3, NULL) && json_str(v3, "openapi"))
         remote_set_document(r, REMOTE_OPENAPI_V3, json_text(v3));
-    if (get_document(r, "/openapi/v2", &v2, NULL))
+    if (get_document(r, &r->backend, "/openapi/v2", &v2, NULL))
         remote_set_document(r, REMOTE_OPENAPI_V2, documents_openapi_v2(v2, prefix));
 }
 
+/* As in Kubernetes, a server is available even if its certificate cannot be verified. Its answer is
+ * then discarded, so its discovery stays stale, and requests for it fail. */
+static void probe_untrusted_server(struct remote_api *r, const char *prefix, struct error **err)
+{
+    if (!r->said_available)
+        log_warn("An aggregated API server is not trusted", "apiservice", r->name, "err",
+                 error_message(*err));
+    error_cleanup(err);
+    *err = NULL;
+    cleanup_json cJSON *discarded = NULL;
+    get_document(r, &r->probe, prefix, &discarded, err);
+}
+
+/* Returns whether requests can be passed on. Sets the error if the server is not available. */
 static bool check_server(struct remote_api *r, int64_t *openapi_due_ms, struct error **err)
 {
     cleanup_free char *prefix = mem_printf("/apis/%s/%s", r->group, r->version);
     cleanup_json cJSON *list = NULL;
-    if (!get_document(r, prefix, &list, err)) {
-        error_set_reason(*err, "FailedDiscoveryCheck");
+    if (!get_document(r, &r->backend, prefix, &list, err)) {
+        if (error_is(*err, TLS_UNTRUSTED_SERVER))
+            probe_untrusted_server(r, prefix, err);
+        if (*err)
+            error_set_reason(*err, "FailedDiscoveryCheck");
         return false;
     }
     bool changed =

@@ -25,6 +25,8 @@ struct remote_api *remote_new(cJSON *object, const struct api_config *config,
         host, authority, config->front_proxy.cert_file, config->front_proxy.key_file,
         json_bool(spec, "insecureSkipTLSVerify", false) ||
             (!authority && client_config_is_routed(spec)));
+    struct tls_client *unverified = tls_client_new_named(host, NULL, config->front_proxy.cert_file,
+                                                         config->front_proxy.key_file, true);
     struct remote_api *r = mem_alloc(sizeof *r);
     *r = (struct remote_api){.holders = 1,
                              .object = object,
@@ -34,6 +36,7 @@ struct remote_api *remote_new(cJSON *object, const struct api_config *config,
                              .group_priority = json_int(spec, "groupPriorityMinimum", 0),
                              .version_priority = json_int(spec, "versionPriority", 0),
                              .backend = {tls, http_client_new(tls, IDLE_CONNECTIONS, IDLE_MS)},
+                             .probe = {unverified, http_client_new(unverified, 1, IDLE_MS)},
                              .storage = storage,
                              .mutex = PTHREAD_MUTEX_INITIALIZER,
                              .wake = PTHREAD_COND_INITIALIZER};
@@ -54,6 +57,8 @@ void remote_cleanup(struct remote_api **r)
         free((*r)->documents[i]);
     http_client_free((*r)->backend.http);
     tls_client_free((*r)->backend.tls);
+    http_client_free((*r)->probe.http);
+    tls_client_free((*r)->probe.tls);
     cJSON_Delete((*r)->object);
     free(*r);
 }

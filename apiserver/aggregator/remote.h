@@ -19,6 +19,7 @@ struct remote_api {
     const char *name, *group, *version; /* within object */
     int64_t group_priority, version_priority;
     struct backend backend;
+    struct backend probe; /* does not verify the server: only for the condition Available */
     struct storage *storage;
     atomic_bool answers;        /* when this apiserver last asked */
     atomic_bool said_available; /* by the object's status, which any apiserver may have written */

@@ -222,16 +222,16 @@ static bool follow_redirect(struct transfer *t, long status, const char *locatio
     return false;
 }
 
-/* Schedules the whole call again if the server asks for that and there is time for it. */
+/* Schedules the whole call again if the server asks for that. */
 static bool schedule_retry(struct transfer *t, long status)
 {
     const struct outbound_call *c = t->call;
     int64_t start_ms = time_monotonic_ms() + (int64_t)c->retry_after * 1000;
     if (!c->honours_retry_after || c->retry_after < 0 || (status != 429 && status < 500) ||
-        t->retries == RETRIES_MAX || start_ms >= t->deadline_ms)
+        t->retries == RETRIES_MAX)
         return false;
     set_url(t, c->url);
-    t->start_ms = start_ms;
+    t->start_ms = MIN(start_ms, t->deadline_ms);
     t->retries++;
     t->redirects = 0;
     t->changed_to_get = false;

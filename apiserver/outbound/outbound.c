@@ -101,6 +101,11 @@ static int start_due_attempts(const struct libcurl *curl)
             add_waiting(t);
             continue;
         }
+        if (t->start_ms >= t->deadline_ms) { /* Retry-After has used up the time */
+            transfer_fail(t, "context deadline exceeded");
+            finish_transfer(t);
+            continue;
+        }
         attempt_prepare(t);
         if (curl->multi_add_handle(loop.multi, t->attempt.easy) != CURLM_OK) {
             attempt_finish(t, CURLE_FAILED_INIT);

@@ -77,14 +77,19 @@ void grants_init(struct grants *grants, char *const *argv, char *const *environm
     *grants = (struct grants){.files = cJSON_CreateArray(),
                               .configurations = cJSON_CreateArray(),
                               .manifests = cJSON_CreateArray(),
+                              .ca_directories = cJSON_CreateArray(),
                               .servers = cJSON_CreateArray(),
                               .listeners = cJSON_CreateArray()};
     for (; *argv; argv++)
         if (**argv == '-')
             add_setting(grants, *argv + strspn(*argv, "-"), argv[1]);
-    for (; *environment; environment++)
+    for (; *environment; environment++) {
         if (matches(VARIABLES, *environment))
             add_setting(grants, *environment, NULL);
+        cleanup_free char *directories = mem_strdup(text_after(*environment, "SSL_CERT_DIR="));
+        for (char *rest = directories; rest;)
+            add_path(grants->ca_directories, strsep(&rest, ":"));
+    }
 }
 
 void grants_clear(struct grants *grants)
@@ -92,6 +97,7 @@ void grants_clear(struct grants *grants)
     cJSON_Delete(grants->files);
     cJSON_Delete(grants->configurations);
     cJSON_Delete(grants->manifests);
+    cJSON_Delete(grants->ca_directories);
     cJSON_Delete(grants->servers);
     cJSON_Delete(grants->listeners);
     free(grants->audit_log);
@@ -170,13 +176,19 @@ bool grants_is_manifest_name(const char *name)
     return matches("*.@(yaml|yml|json)", name);
 }
 
-/* One of the directories, or a manifest directly in it. */
-static bool is_of_manifests(const cJSON *directories, const char *path)
+static bool is_certificate_name(const char *name)
+{
+    return matches("[!.]*.@(crt|cer|pem|+([0-9]))", name); /* c_rehash makes HASH.0 */
+}
+
+/* One of the directories, or a file with such a name directly in it. */
+static bool is_in_directories(const cJSON *directories, const char *path,
+                              bool (*is_wanted)(const char *name))
 {
     int length = directory_length(path);
     cleanup_free char *parent = mem_strndup(path, length ? (size_t)length - 1 : 0);
     return json_has_str(directories, path) ||
-           (json_has_str(directories, parent) && grants_is_manifest_name(path + length));
+           (json_has_str(directories, parent) && is_wanted(path + length));
 }
 
 static bool is_granted(const struct grants *grants, const struct broker_request *request)
@@ -186,7 +198,8 @@ static bool is_granted(const struct grants *grants, const struct broker_request 
     case BROKER_OPEN:
         return json_has_str(grants->files, path) || json_has_str(grants->configurations, path) ||
                is_audit_file(log, path) || is_audit_directory(log, path) ||
-               is_of_manifests(grants->manifests, path);
+               is_in_directories(grants->manifests, path, grants_is_manifest_name) ||
+               is_in_directories(grants->ca_directories, path, is_certificate_name);
     case BROKER_CONNECT:
         return json_has_str(grants->servers, path);
     case BROKER_LISTEN:

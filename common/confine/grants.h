@@ -7,8 +7,9 @@
 struct grants {
     /* Arrays of paths. Configurations are the files that may name further files. */
     cJSON *files, *configurations, *servers, *listeners;
-    cJSON *manifests; /* directories of admission manifests */
-    char *audit_log;  /* or NULL */
+    cJSON *manifests;      /* directories of admission manifests */
+    cJSON *ca_directories; /* of SSL_CERT_DIR */
+    char *audit_log;       /* or NULL */
     bool has_privileged_port;
 };
 /* Both arrays end with NULL. */

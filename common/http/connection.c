@@ -409,8 +409,11 @@ static bool start_tls(struct connection *c, struct tls_client *t, const char *ho
         gnutls_free(text.data);
         return false;
     }
-    if (t->server_name && !verify_named_server(c, t, err))
+    if (t->server_name && !verify_named_server(c, t, err)) {
+        if (err)
+            error_set_reason(*err, TLS_UNTRUSTED_SERVER);
         return false;
+    }
     if (!t->insecure)
         gnutls_session_set_verify_cert2(c->tls, NULL, 0, 0); /* it ends with this function */
     gnutls_transport_set_ptr2(c->tls, c, (gnutls_transport_ptr_t)(intptr_t)c->fd);

@@ -9,7 +9,9 @@
 #include <gnutls/x509.h>
 #include <string.h>
 #include <strings.h>
+#include "common/base/broker.h"
 #include "common/base/buf.h"
+#include "common/base/text.h"
 #include "common/base/mem.h"
 #include "common/tls/pem.h"
 #include "common/base/timefmt.h"
@@ -69,13 +71,33 @@ static bool load_bundle(struct certificates *roots, const char *bundle, struct e
     return roots->count > 0;
 }
 
+static void load_file(struct certificates *roots, const char *path)
+{
+    struct stat status;
+    cleanup_buf struct buf bundle = {0};
+    if (broker_stat(path, &status) == 0 && S_ISREG(status.st_mode) &&
+        buf_read_file(&bundle, path, NULL))
+        load_bundle(roots, buf_str(&bundle), NULL);
+}
+
+static void load_directory(struct certificates *roots, const char *directory)
+{
+    char **names = broker_list(directory);
+    for (char **name = names; name && *name; name++) {
+        cleanup_free char *path = mem_printf("%s/%s", directory, *name);
+        load_file(roots, path);
+    }
+    text_list_free(names);
+}
+
 /* A system without CAs trusts no server, which is not an error here. */
 static void load_system_roots(struct certificates *roots)
 {
     const char *file = getenv("SSL_CERT_FILE");
-    cleanup_buf struct buf bundle = {0};
-    if (buf_read_file(&bundle, file && *file ? file : system_cas_file(), NULL))
-        load_bundle(roots, buf_str(&bundle), NULL);
+    load_file(roots, file && *file ? file : system_cas_file());
+    cleanup_free char *directories = mem_strdup(getenv("SSL_CERT_DIR"));
+    for (char *rest = directories, *directory; (directory = strsep(&rest, ":"));)
+        load_directory(roots, directory);
 }
 
 bool tls_check_bundle(const char *bundle, struct error **err)

@@ -52,7 +52,8 @@ service '{type: ExternalName, externalName: localhost}'
 /usr/bin/python3 tests/integration/api/aggregation/server.py "$WORK" $PORT 2>"$WORK/server.log" &
 SERVER=$!
 CP_PIDS+=("$SERVER")
-comes_to "with a certificate of another authority" '^False FailedDiscoveryCheck: .*x509: certificate signed by unknown authority' available v1.fish.example
+comes_to "with a certificate of another authority" '^True Passed' available v1.fish.example
+check_equal "... which gets no request" 503 "$(api_status $FISH/flounders)"
 register fish.example v1 "caBundle: $(base64 -w0 "$WORK/fish.crt")"
 comes_to "and with all in place" '^True Passed: all checks passed' available v1.fish.example
 

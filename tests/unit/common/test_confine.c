@@ -56,6 +56,11 @@ START_TEST(grants_what_flags_name)
         {"/pki/a.pub", BROKER_UNLINK, false},
         {"/pki/a.pub", 99, false},
         {"", BROKER_OPEN, false},
+        {"/cas", BROKER_OPEN, true},
+        {"/more-cas/ca.crt", BROKER_OPEN, true},
+        {"/cas/5ad8a5d6.0", BROKER_OPEN, true},
+        {"/cas/ca.key", BROKER_OPEN, false},
+        {"/cas/../ca.crt", BROKER_OPEN, false},
         {"/store.sock", BROKER_CONNECT, true},
         {"/store.sock", BROKER_LISTEN, false},
         {"/other.sock", BROKER_CONNECT, false},
@@ -71,7 +76,8 @@ START_TEST(grants_what_flags_name)
                            "--kubelet_client_key", "/pki/client.key", "--etcd-prefix=/pki/ca.key",
                            "--etcd-servers=https://a:1,unix:///store.sock",
                            "--audit-log-path=/log/audit.log", "--secure-port=6443", NULL},
-                (char *[]){"ETCD_PEER_KEY_FILE=/pki/peer.key", "OTHER_FILE=/pki/ca.key", NULL});
+                (char *[]){"ETCD_PEER_KEY_FILE=/pki/peer.key", "OTHER_FILE=/pki/ca.key",
+                           "SSL_CERT_DIR=/cas:/more-cas", NULL});
     for (size_t i = 0; i < ARRAY_LEN(cases); i++)
         ck_assert_msg(allows(&grants, cases[i].operation, cases[i].path, "") == cases[i].is_allowed,
                       "case %zu", i);

@@ -9,7 +9,7 @@ import time
 
 import authentication
 from foreign import CLOSE, NO_LENGTH, RESET, Reply, b64, certificate_cases, in_turn, issue, redirect, requests, routes, serve, use_chain
-from harness import CONFIG, MAPS, OURS, PATIENCE, PKI, acting_as, apiserver, ask, check, connect, in_background, observe, wait_for, write
+from harness import CONFIG, FOLDER, MAPS, OURS, PATIENCE, PKI, acting_as, apiserver, ask, check, connect, in_background, observe, wait_for, write
 
 CASES = certificate_cases()
 SERVERS = {name: serve(chain) for name, (chain, _, _) in CASES.items()}
@@ -170,10 +170,14 @@ def check_http():
     }
     routes.update({"/get": lambda _: Reply(405), **{"/" + name: route for name, (route, _, _) in cases.items()}})
     hooks = {name: {"clientConfig": by_url(f"{PLAIN.url}/{name}")} for name in cases}
+    routes["/long-pause"] = in_turn(Reply(429, {"Retry-After": 3}))
+    hooks["long-pause"] = {"clientConfig": by_url(PLAIN.url + "/long-pause"), "timeoutSeconds": 2}
     with webhooks("validating", {**hooks, "service": {"clientConfig": by_service(PLAIN, "/307", BUNDLE)}}):
         for name, (_, error, count) in cases.items():
             check_outcome(f"HTTP {name}: {error or 'admitted'}", outcome(name), error)
             check(f"... after {count} requests", len(requests["/" + name]), count)
+        check_outcome("a Retry-After beyond the timeout ends the call at its timeout", outcome("long-pause"), "deadline exceeded")
+        check("... after one request", len(requests["/long-pause"]), 1)
         check("a 302 turns the request into a GET", [(r.method, r.body) for r in requests["/get"]], [("GET", None)])
         check_outcome("a Service redirects to its own path", outcome("service"), None)
 
@@ -249,6 +253,7 @@ def check_aggregation():
     for name in FOR_EVERY_CALLER:
         group, wanted = f"{name}.aggregated.test", 503 if CASES[name][2] else 200
         wait_for(lambda: ask(f"{path}/v1.{group}").body["status"].get("conditions") and ask(f"/apis/{group}/v1/fish").status == wanted)
+        check(f"aggregated API {name} is available", ask(f"{path}/v1.{group}").body["status"]["conditions"][0]["status"], "True")
         check(f"aggregated API {name}: {wanted}", bool(requests[f"/apis/{group}/v1/fish"]), wanted == 200)
         ask(f"{path}/v1.{group}", method="DELETE")
 
@@ -339,4 +344,14 @@ def access_servers():
             check("... without the token", [r.headers["Authorization"] for r in requests["/elsewhere"]], [None])
 
 
-SCENARIOS = [extension_servers, access_servers]
+def system_cas():
+    (FOLDER / "cas").mkdir()
+    write("cas/ca.pem", BUNDLE)
+    servers = {"ordinary": PLAIN, "other-ca": serve([issue("", names=["127.0.0.1"])])}
+    with apiserver(wrapper=["env", f"SSL_CERT_DIR={FOLDER}/absent:{FOLDER}/cas"]):
+        with webhooks("validating", {name: {"clientConfig": {"url": server.url + "/allow"}} for name, server in servers.items()}):
+            check_outcome("without a bundle, the CAs in SSL_CERT_DIR are trusted", outcome("ordinary"), None)
+            check_outcome("... and no others", outcome("other-ca"), "x509")
+
+
+SCENARIOS = [system_cas, extension_servers, access_servers]
