@@ -31,7 +31,7 @@ enum { STOP_LIMIT_S = 6 };
 
 struct flags {
     char *kubeconfig, *bind_address, *tls_cert_file, *tls_private_key_file, *client_ca_file,
-        *controllers, *open_paths, *cloud_provider;
+        *controllers, *open_paths, *cloud_provider, *authorization_kubeconfig;
     char *cluster_cidr, *service_cidr, *root_ca_file, *elect_namespace, *elect_name;
     int64_t secure_port, node_cidr_mask_size, node_cidr_mask_size_ipv6, terminated_pod_gc_threshold;
     int64_t single_stack_mask_size; /* 0: not given */
@@ -181,6 +181,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         {"client-ca-file", FLAG_STRING, &f->client_ca_file,
          "CA file for verifying clients that read /metrics"},
         FLAG_OPEN_PATHS(&f->open_paths),
+        FLAG_AUTHORIZATION_KUBECONFIG(&f->authorization_kubeconfig),
         {"controllers", FLAG_STRINGS, &f->controllers,
          "Controllers to run: '*' (all but bootstrap-signer-controller and token-cleaner-controller), 'name', '-name'"},
         {"cloud-provider", FLAG_STRING, &f->cloud_provider,
@@ -474,6 +475,7 @@ int main(int argc, char **argv)
                                                     .key_file = f.tls_private_key_file,
                                                     .client_ca_file = f.client_ca_file,
                                                     .open_paths = f.open_paths,
+                                                    .authorization_kubeconfig = f.authorization_kubeconfig,
                                                     .has_zpages = true,
                                                     .client = p.client};
     if (!p.client || (f.secure_port && !component_serve(&server, &e))) {

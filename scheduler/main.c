@@ -22,7 +22,8 @@
 
 /* The flags, with their defaults. */
 static struct {
-    char *config, *kubeconfig, *bind_address, *cert, *key, *client_ca, *open_paths;
+    char *config, *kubeconfig, *bind_address, *cert, *key, *client_ca, *open_paths,
+        *authorization_kubeconfig;
     char *lease_name, *lease_ns, *lock;
     bool elect, only_check;
     int64_t port, lease_ms, min_lease_ms, renew_ms, retry_ms, unschedulable_ms;
@@ -64,6 +65,7 @@ static const struct flag flags[] = {
     {"client-ca-file", FLAG_STRING, &options.client_ca,
      "CA file for verifying clients that read /metrics"},
     FLAG_OPEN_PATHS(&options.open_paths),
+    FLAG_AUTHORIZATION_KUBECONFIG(&options.authorization_kubeconfig),
     {"pod-max-in-unschedulable-pods-duration", FLAG_DURATION_MS, &options.unschedulable_ms,
      "How long an unschedulable pod waits before it is retried even though nothing changed"},
     FLAG_FLOW,
@@ -206,6 +208,7 @@ static struct kube_client *start(const struct config *config, struct error **err
         .client_ca_file = options.client_ca,
         .client = client,
         .open_paths = options.open_paths,
+        .authorization_kubeconfig = options.authorization_kubeconfig,
         .ready = is_ready,
         .has_zpages = true,
     };

@@ -102,7 +102,7 @@ bool service_account_mutate(struct admission_request *a, struct error **err)
 {
     cJSON *pod = a->object;
     if (json_map_str(json_path(pod, "metadata.annotations"), MIRROR_POD_ANNOTATION))
-        return true;
+        return mountable_secrets_validate(a, err); /* before the pod itself is validated */
     const char *wanted = json_str_or(pod, "spec.serviceAccountName", "");
     if (!*wanted)
         wanted = json_str_or(pod, "spec.serviceAccount", "");

@@ -63,7 +63,7 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
      "authentication-tolerate-lookup-failure,disable-http2-serving",                               \
      FLAG_HARMLESS_BOOL, NULL, NULL},                                                              \
     {"master,kube-api-qps,kube-api-burst,kube-api-content-type,cert-dir,"                          \
-     "http2-max-streams-per-connection,authentication-kubeconfig,authorization-kubeconfig,"        \
+     "http2-max-streams-per-connection,authentication-kubeconfig,"                                 \
      "authentication-token-webhook-cache-ttl,authorization-webhook-cache-authorized-ttl,"          \
      "authorization-webhook-cache-unauthorized-ttl,requestheader-allowed-names,"                   \
      "requestheader-client-ca-file,requestheader-extra-headers-prefix,"                            \

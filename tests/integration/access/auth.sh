@@ -247,11 +247,11 @@ mirror() { # SPEC-MEMBERS CONTAINER-MEMBERS [OWNERS]
     local owners=${3-"{\"apiVersion\":\"v1\",\"kind\":\"Node\",\"name\":\"node-1\",\"uid\":\"$node_uid\",\"controller\":true}"}
     node create -f - <<<"{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"mirror\",\"namespace\":\"team\",\"annotations\":{\"kubernetes.io/config.mirror\":\"x\"},\"ownerReferences\":[$owners]},\"spec\":{\"nodeName\":\"node-1\",$1\"containers\":[{\"name\":\"c\",\"image\":\"i\"$2}]}}" 2>&1
 }
-check_fails "a mirror pod reads no Secret into its environment" 'node "node-1" can not create pods that reference secrets' mirror '' ',"env":[{"name":"A","valueFrom":{"secretKeyRef":{"name":"s","key":"k"}}}]'
-check_fails "... nor through a projected volume" 'can not create pods that reference secrets' mirror '"volumes":[{"name":"v","projected":{"sources":[{"secret":{"name":"s"}}]}}],' ''
-check_fails "... nor pulls with one" 'can not create pods that reference secrets' mirror '"imagePullSecrets":[{"name":"s"}],' ''
+check_fails "a mirror pod reads no Secret into its environment" 'a mirror pod may not reference secrets' mirror '' ',"env":[{"name":"A","valueFrom":{"secretKeyRef":{"name":"s","key":"k"}}}]'
+check_fails "... nor through a projected volume" 'a mirror pod may not reference secrets' mirror '"volumes":[{"name":"v","projected":{"sources":[{"secret":{"name":"s"}}]}}],' ''
+check_fails "... nor pulls with one" 'a mirror pod may not reference secrets' mirror '"imagePullSecrets":[{"name":"s"}],' ''
 check_fails "... nor has a ConfigMap" 'can not create pods that reference configmaps' mirror '' ',"envFrom":[{"configMapRef":{"name":"c"}}]'
-check_fails "... nor an account" 'can not create pods that reference serviceaccounts' mirror '"serviceAccountName":"default",' ''
+check_fails "... nor an account" 'a mirror pod may not reference service accounts' mirror '"serviceAccountName":"default",' ''
 check_fails "... and is the node's" 'node "node-1" can only create pods with an owner reference set to itself' mirror '' '' ''
 check_fails "... the very node's" 'node node-1 UID mismatch: expected x got' mirror '' '' '{"apiVersion":"v1","kind":"Node","name":"node-1","uid":"x","controller":true}'
 check_output "a plain one is made" 'pod/mirror created' mirror '' ''
