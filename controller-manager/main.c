@@ -475,7 +475,6 @@ int main(int argc, char **argv)
                                                     .key_file = f.tls_private_key_file,
                                                     .client_ca_file = f.client_ca_file,
                                                     .open_paths = f.open_paths,
-                                                    .authorization_kubeconfig = f.authorization_kubeconfig,
                                                     .has_zpages = true,
                                                     .client = p.client};
     if (!p.client || (f.secure_port && !component_serve(&server, &e))) {

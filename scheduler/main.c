@@ -208,7 +208,6 @@ static struct kube_client *start(const struct config *config, struct error **err
         .client_ca_file = options.client_ca,
         .client = client,
         .open_paths = options.open_paths,
-        .authorization_kubeconfig = options.authorization_kubeconfig,
         .ready = is_ready,
         .has_zpages = true,
     };

@@ -40,6 +40,9 @@ struct component_server_options {
 #define FLAG_OPEN_PATHS(variable)                                                                  \
     {"authorization-always-allow-paths", FLAG_STRINGS, variable,                                   \
      "Paths that anybody may read besides the health checks, such as /metrics; a final * matches the rest"}
+#define FLAG_AUTHORIZATION_KUBECONFIG(variable)                                                    \
+    {"authorization-kubeconfig", FLAG_STRING, variable,                                            \
+     "Not needed: whoever reads /metrics is always authorized, and the API is asked with --kubeconfig"}
 /* clang-format on */
 
 struct component_server *component_serve(const struct component_server_options *o,
