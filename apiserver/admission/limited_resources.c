@@ -1,5 +1,6 @@
-/* Collects the limited resource names and scopes of a request, and strikes out those that a quota
- * of its namespace covers. The request is refused if any is left. */
+/* The limitedResources of ResourceQuota's configuration. This collects the limited resource names
+ * and scopes of a request, and removes those that a quota of its namespace covers. The request is
+ * refused if any is left. resource_quota.c decides whether that quota has room. */
 #include "apiserver/admission/limited_resources.h"
 #include <string.h>
 #include "apiserver/admission/builtin.h"

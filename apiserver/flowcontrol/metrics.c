@@ -1,5 +1,6 @@
 /* apiserver_flowcontrol_*. Requests count in their flow schema, under the mutex that they hold
- * anyway; the registry of metrics hears of it when somebody asks for /metrics. */
+ * anyway; the registry of metrics hears of it when somebody asks for /metrics. Histograms of
+ * utilization are kept by each level's queue set, and count nanoseconds as in Kubernetes. */
 #include <string.h>
 #include "apiserver/flowcontrol/flowcontrol_internal.h"
 #include "common/program/component.h"

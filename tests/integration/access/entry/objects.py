@@ -23,10 +23,13 @@ def check_invalid(what, answer, words):
 def check_tls_secrets():
     crt, key, other, public = ((PKI / name).read_text() for name in ("admin.crt", "admin.key", "nobody.key", "sa.pub"))
     for what, certificate, private, words in [
-            ("a pair", crt, key, None), ("both in one text", key + crt, crt + key, None), ("no certificate", "", key, "any PEM data in certificate"),
-            ("no key", crt, "x", "any PEM data in key"), ("switched", key, crt, "may have been switched"), ("two certificates", crt, crt, "rather than a key"),
+            ("a pair", crt, key, None), ("both in one text", key + crt, crt + key, None),
+            ("no certificate", "", key, "any PEM data in certificate"),
+            ("no key", crt, "x", "any PEM data in key"), ("switched", key, crt, "may have been switched"),
+            ("two certificates", crt, crt, "rather than a key"),
             ("other blocks", public + key, key, "[PUBLIC KEY EC PRIVATE KEY]"), ("a public key", crt, public, "[PUBLIC KEY]"),
-            ("another key", crt, other, "key does not match"), ("a damaged key", crt, public.replace("PUBLIC", "PRIVATE"), "failed to parse private key")]:
+            ("another key", crt, other, "key does not match"),
+            ("a damaged key", crt, public.replace("PUBLIC", "PRIVATE"), "failed to parse private key")]:
         secret = {"metadata": {"name": "tls"}, "type": "kubernetes.io/tls", "stringData": {"tls.crt": certificate, "tls.key": private}}
         got = warnings(f"TLS Secret: {what}", ask(f"{CORE}/secrets{DRY}", secret))
         check(f"a TLS Secret with {what}: {words or 'no warning'}", [bool(words) and words in text for text in got], [True] * bool(words))
@@ -41,9 +44,11 @@ def check_repeated_owners():
     for what, answer, mutated in [
             ("a create", ask(MAPS, {"metadata": {"name": "owned", "ownerReferences": owners}}), False),
             ("a patch", ask(MAPS + "/owned", {"metadata": {"ownerReferences": owners}}, "PATCH"), True),
-            ("a webhook", wait_for(lambda: "ownerReferences" in (a := ask(f"{CORE}/podtemplates{DRY}", template)).body["metadata"] and a), True)]:
+            ("a webhook", wait_for(lambda: "ownerReferences" in (a := ask(f"{CORE}/podtemplates{DRY}", template)).body["metadata"] and a),
+             True)]:
         got = [(text.endswith("UID(s) observed: a"), "after mutating admission" in text) for text in warnings(f"owners of {what}", answer)]
-        check(f"{what} that repeats an owner draws a warning", (got, len(answer.body["metadata"]["ownerReferences"])), ([(True, mutated)], 2))
+        check(f"{what} that repeats an owner draws a warning", (got, len(answer.body["metadata"]["ownerReferences"])),
+              ([(True, mutated)], 2))
     ask(hooks + "/owners", method="DELETE")
 
 
@@ -61,7 +66,8 @@ def check_profile_annotations():
             ("the pod's seccomp with its field", "seccomp.security.alpha.kubernetes.io/pod", pod_spec(securityContext=both), 0)]:
         pod = {"metadata": {"name": "p", "annotations": {key: "runtime/default"}}, "spec": spec}
         answers = ask(f"{CORE}/pods{DRY}", pod), ask(f"{CORE}/podtemplates{DRY}", {"metadata": {"name": "t"}, "template": pod})
-        check(f"the annotation for {what} draws {count} warnings", [len(warnings(f"{what} {i}", a)) for i, a in enumerate(answers)], [count] * 2)
+        check(f"the annotation for {what} draws {count} warnings", [len(warnings(f"{what} {i}", a)) for i, a in enumerate(answers)],
+              [count] * 2)
 
 
 def check_status_warnings():
@@ -88,25 +94,30 @@ def check_limits():
 
     attributes, tainted = {f"a{i}": {"int": i} for i in range(32)}, {"taints": [{"key": "k", "effect": "NoSchedule"}]}
     check("a device may have 32 attributes", create_slice({"attributes": attributes}).status, 201)
-    check_invalid("... including its capacities", create_slice({"attributes": attributes, "capacity": {"c": {"value": "1"}}}), "must not exceed 32")
+    check_invalid("... including its capacities", create_slice({"attributes": attributes, "capacity": {"c": {"value": "1"}}}),
+                  "must not exceed 32")
     if not COMPARED:
         check("a slice with a taint has at most 64 devices", [create_slice(tainted, *[{}] * n).status for n in (63, 64)], [201, 422])
-        check("a device has at most 48 values", [create_slice({"attributes": {"a": {"ints": list(range(n))}}}).status for n in (48, 49)], [201, 422])
+        check("a device has at most 48 values", [create_slice({"attributes": {"a": {"ints": list(range(n))}}}).status for n in (48, 49)],
+              [201, 422])
     check("a hand of queues may need 60 bits", create_level(64, 10).status, 201)
     check_invalid("... but no more", create_level(64, 11), "required entropy bits")
     volumes = [{"name": "v", "projected": {"sources": [{"serviceAccountToken": {"path": "t"}}]}}]
-    check_invalid("a pod without a ServiceAccount cannot project a token", ask(f"{CORE}/pods{DRY}", {"metadata": {"name": "p"}, "spec": pod_spec(volumes=volumes)}),
+    check_invalid("a pod without a ServiceAccount cannot project a token",
+                  ask(f"{CORE}/pods{DRY}", {"metadata": {"name": "p"}, "spec": pod_spec(volumes=volumes)}),
                   "sources[0].serviceAccountToken: Forbidden")
 
 
 def check_generations():
     parent = {"resource": "services", "name": "s", "group": ""}
     for path, name, members, change, wanted in [
-            ("apiregistration.k8s.io/v1/apiservices", "v1.a.test", {"spec": {"group": "a.test", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1}},
+            ("apiregistration.k8s.io/v1/apiservices", "v1.a.test",
+             {"spec": {"group": "a.test", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1}},
              {"spec": {"versionPriority": 2}}, [None, None]),
             ("storage.k8s.io/v1/csidrivers", "a.test", {"spec": {}}, {"spec": {"requiresRepublish": True}}, [None, 1]),
             ("networking.k8s.io/v1/ipaddresses", "10.9.9.9", {"spec": {"parentRef": parent}}, {}, [None, None]),
-            ("networking.k8s.io/v1/servicecidrs", "more", {"spec": {"cidrs": ["10.9.0.0/24"]}}, {"spec": {"cidrs": ["10.9.0.0/24", "fd00::/112"]}}, [None, None]),
+            ("networking.k8s.io/v1/servicecidrs", "more", {"spec": {"cidrs": ["10.9.0.0/24"]}},
+             {"spec": {"cidrs": ["10.9.0.0/24", "fd00::/112"]}}, [None, None]),
             ("scheduling.k8s.io/v1/priorityclasses", "class", {"value": 1}, {"description": "changed"}, [1, 1])]:
         answers = ask("/apis/" + path, {"metadata": {"name": name}, **members}), ask(f"/apis/{path}/{name}", change, "PATCH")
         check(f"generations of {path}", [a.body["metadata"].get("generation") if a.status < 300 else a.body for a in answers], wanted)
@@ -152,10 +163,14 @@ def table_of(paths):
 
 def check_columns():
     cells = {
-        ".['a.b']": None, ".a['b']": "nested", ".l[0]['k','n']": "x", r".a\.b": "dotted", ".l[-1].k": "y", ".l[1:].k": "y", ".l[0:3].k": None, ".l[0,5].k": None,
-        ".l[*].k": "x", ".a[*]": None, ".a.*": "nested", "..b": "nested", ".l[?(@.k=='y')].n": "2", '.l[?(@.k != "x")].n': "2", ".l[?(@.n>=2)].k": "y",
-        ".l[?(@.t==true)].k": "x", ".l[?(@.t<true)].k": None, ".l[?(@.l)].k": "y", ".l[?(@.l[*]==1)].k": None, ".l[?(@.n==1.0)].k": None, ".l[?(@.k='x')].k": None,
-        ".l[?(@.k==x)].k": None, ".mixed[?(@.k=='x')].k": None, ".fractions[?(@.n>1)].n": None, ".fractions[?(@.n>1.0)].n": "1.5", ".a[?(@.b)]": None,
+        ".['a.b']": None, ".a['b']": "nested", ".l[0]['k','n']": "x", r".a\.b": "dotted", ".l[-1].k": "y", ".l[1:].k": "y",
+        ".l[0:3].k": None, ".l[0,5].k": None,
+        ".l[*].k": "x", ".a[*]": None, ".a.*": "nested", "..b": "nested", ".l[?(@.k=='y')].n": "2", '.l[?(@.k != "x")].n': "2",
+        ".l[?(@.n>=2)].k": "y",
+        ".l[?(@.t==true)].k": "x", ".l[?(@.t<true)].k": None, ".l[?(@.l)].k": "y", ".l[?(@.l[*]==1)].k": None, ".l[?(@.n==1.0)].k": None,
+        ".l[?(@.k='x')].k": None,
+        ".l[?(@.k==x)].k": None, ".mixed[?(@.k=='x')].k": None, ".fractions[?(@.n>1)].n": None, ".fractions[?(@.n>1.0)].n": "1.5",
+        ".a[?(@.b)]": None,
         ".text}/{.a.b": "t", ".text 'constant'": "constant", ".a .b": "nested", ".l[::0]": None}
     count, got = table_of(cells)
     check("every well-formed JSONPath has a column", count, len(cells))
@@ -166,7 +181,8 @@ def check_columns():
 
 def check_changed_definitions():
     definition, nets, net = define()
-    ask(nets, {**net, "metadata": {"name": "n", "finalizers": ["a.test/a"]}, "spec": {"replicas": "many"}, "inner": {"apiVersion": "v1", "kind": "-"}})
+    ask(nets, {**net, "metadata": {"name": "n", "finalizers": ["a.test/a"]}, "spec": {"replicas": "many"},
+               "inner": {"apiVersion": "v1", "kind": "-"}})
     ask(nets + "/n", method="DELETE")
     version = ask(definition).body["spec"]["versions"][0]
     embedded = {"type": "object", "x-kubernetes-preserve-unknown-fields": True, "x-kubernetes-embedded-resource": True}
@@ -174,16 +190,18 @@ def check_changed_definitions():
     version["subresources"] = {"scale": {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas"}}
     ask(definition, {"spec": {"versions": [version]}}, "PATCH")
     wait_for(lambda: "nets/scale" in str(ask(nets.removesuffix("/nets")).body))
-    for what, repair in ("replicas of the wrong type", {"inner": {"kind": "Pod"}}), ("an invalid embedded resource", {"spec": {"replicas": 1}}):
+    for what, repair in [("replicas of the wrong type", {"inner": {"kind": "Pod"}}),
+                         ("an invalid embedded resource", {"spec": {"replicas": 1}})]:
         check(f"an update cannot keep {what}", ask(f"{nets}/n{DRY}", repair, "PATCH").status, 422)
-    check("a write to /status may name any stored version", ask(definition + "/status", {"status": {"storedVersions": ["v0"]}}, "PATCH").status, 200)
+    check("a write to /status may name any stored version",
+          ask(definition + "/status", {"status": {"storedVersions": ["v0"]}}, "PATCH").status, 200)
 
 
 def objects():
     gates = ["--feature-gates=DRAListTypeAttributes=true"] * (not COMPARED)
     with apiserver("--etcd-prefix=/objects", "--disable-admission-plugins=ServiceAccount", *gates):
-        for step in (check_tls_secrets, check_repeated_owners, check_profile_annotations, check_status_warnings, check_limits, check_generations,
-                     check_continue_tokens, check_columns, check_changed_definitions):
+        for step in (check_tls_secrets, check_repeated_owners, check_profile_annotations, check_status_warnings, check_limits,
+                     check_generations, check_continue_tokens, check_columns, check_changed_definitions):
             step()
 
 

@@ -11,6 +11,8 @@ MEDIA_TYPES = {"apply": "application/apply-patch+yaml", "merge": "application/me
                "strategic": "application/strategic-merge-patch+json", "json": "application/json-patch+json"}
 # Controllers inside the servers write the status of these kinds, at times of their own.
 STATUS_BY_SERVER = {"CustomResourceDefinition", "APIService", "FlowSchema", "ValidatingAdmissionPolicy"}
+# answers.json.gz has no generations for these kinds. access/entry/objects.py checks them.
+GENERATION_NOT_RECORDED = {"CSIDriver", "PriorityClass"}
 ALLOCATED = {"clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"}
 # Go writes these fields even when they are not set. Skiff leaves them out, which a client reads as the same value.
 ALWAYS_WRITTEN = {line.split()[0] for file in pathlib.Path("apiserver/schema").glob("*.schema") for line in file.read_text().splitlines()
@@ -79,6 +81,8 @@ def comparable(answer):
     body = json.loads(json.dumps(answer.body).replace(answer.body["metadata"]["uid"], "uid"))
     entries = body["metadata"].pop("managedFields", [])
     del body["metadata"]["resourceVersion"]
+    if body["kind"] in GENERATION_NOT_RECORDED:
+        body["metadata"].pop("generation", None)
     if body["kind"] in STATUS_BY_SERVER:
         body.pop("status", None)
         entries = [e for e in entries if e.get("subresource") != "status"]
