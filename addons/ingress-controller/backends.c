@@ -144,13 +144,6 @@ static bool is_external(const struct kube_object *service)
     return service && same_text(json_str_or(service->json, "spec.type", ""), "ExternalName");
 }
 
-bool backends_is_external(const struct backends *b, const char *backend)
-{
-    cleanup_free char *key = service_of_backend(backend);
-    cleanup_object struct kube_object *service = informer_get(b->services, key);
-    return is_external(service);
-}
-
 cJSON *backends_copy_endpoints(struct backends *b, const char *backend)
 {
     cleanup_free char *key = service_of_backend(backend);

@@ -26,8 +26,6 @@ bool backends_note_slice(struct backends *b, const struct kube_object *slice);
 bool backends_each_endpoint(struct backends *b, bool (*visit)(void *ctx, const cJSON *endpoint),
                             void *ctx);
 bool backends_include_service(const struct backends *b, const char *service_key);
-/* Is the Service of this backend an ExternalName? */
-bool backends_is_external(const struct backends *b, const char *backend);
 /* All endpoints of a backend, as model_endpoints() gives them. From then on, until the next
  * backends_set(), a change of its Service makes backends_copy_is_stale() true. */
 cJSON *backends_copy_endpoints(struct backends *b, const char *backend);

@@ -141,19 +141,6 @@ static void report_ingress(struct controller *c, const struct ingress *i,
         report(c, i->object, "Normal", "Sync", "Scheduled for sync");
 }
 
-/* The relay has no addresses for an ExternalName, so nginx serves such a host. */
-static void warn_of_external_passthrough(struct controller *c, const struct ingress *i,
-                                         struct buf *warnings)
-{
-    for (size_t n = 0; ingress_setting_flag(&i->settings, "ssl-passthrough") && n < i->location_count; n++) {
-        const char *backend = i->locations[n].backend;
-        if (backend && same_text(i->locations[n].path, "/") && backends_is_external(c->backends, backend)) {
-            buf_adds(warnings, "ssl-passthrough is not supported for ExternalName Services and has no effect\n");
-            return;
-        }
-    }
-}
-
 static void translate(struct round *r)
 {
     informer_list(r->c->ingresses, &r->objects);
@@ -174,9 +161,7 @@ static void translate(struct round *r)
         r->ingresses[r->count++] = ingress;
         credentials_add(r->c->credentials, ingress,
                         json_get(r->c->global.document, "global-allowed-response-headers"));
-        controller_check_backend_tls(r->c, ingress);
         ingress_warn_without_pages(ingress, *r->c->options.default_backend, &warnings);
-        warn_of_external_passthrough(r->c, ingress, &warnings);
         report_ingress(r->c, ingress, &warnings);
     }
     model_sort(r->ingresses, r->count);
@@ -554,6 +539,7 @@ struct controller *controller_start(const struct controller_options *o, struct e
     c->services = start_informer(c, "v1", "services", NULL);
     c->slices = watch_slices(c);
     c->backends = backends_new(c->services, c->slices);
+    c->external = external_addresses_new(something_changed, c);
     c->avoidance = avoidance_start(&(struct avoidance_options){.node_name = o->node_name,
                                                                .node_address = o->node_address,
                                                                .backends = c->backends,
@@ -608,6 +594,7 @@ void controller_stop(struct controller *c, int64_t grace_ms)
     global_settings_clear(&c->global);
     free(c->global_version);
     free(c->global_warnings);
+    external_addresses_free(c->external);
     workqueue_free(c->queue);
     span_batch_clear(&c->steps);
     forget_posted(c);

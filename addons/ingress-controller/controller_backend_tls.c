@@ -75,18 +75,6 @@ static void add_policies(const struct round *r, cJSON *document, cJSON *secured)
 
 /* --- Ingresses --- */
 
-void controller_check_backend_tls(struct controller *c, struct ingress *i)
-{
-    for (size_t n = 0; ingress_setting_flag(&i->settings, "relay-tls") && n < i->location_count;
-         n++) {
-        const char *backend = i->locations[n].backend;
-        if (backend && backends_is_external(c->backends, backend))
-            ingress_settings_close(&i->settings,
-                                   "proxy-ssl-verify, proxy-ssl-protocols and proxy-ssl-ciphers "
-                                   "are not supported for ExternalName Services");
-    }
-}
-
 static void add_ingress_backend(const struct round *r, cJSON *document, const struct ingress *i,
                                 const char *backend, cJSON *secured)
 {
@@ -94,10 +82,10 @@ static void add_ingress_backend(const struct round *r, cJSON *document, const st
     if (json_get(secured, name))
         return;
     cJSON *endpoints = cJSON_AddArrayToObject(secured, name),
-          *pods = backends_copy_endpoints(r->c->backends, backend);
+          *pods = round_copy_endpoints(r, backend);
     json_map_set(json_ensure_object(document, "endpoints"), backend, pods);
     bool is_grpc = same_text(json_str_or(i->settings.document, "backend-protocol", ""), "GRPCS");
-    for (const cJSON *pod = cJSON_IsArray(pods) ? pods->child : NULL; pod; pod = pod->next) {
+    for (const cJSON *pod = pods->child; pod; pod = pod->next) {
         cJSON *entry = cJSON_CreateObject();
         json_set_str(entry, "backend", backend);
         json_set_str(entry, "alpn", is_grpc ? "h2" : NULL);

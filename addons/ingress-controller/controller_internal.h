@@ -9,6 +9,7 @@
 #include "common/client/workqueue.h"
 #include "addons/ingress-controller/avoidance.h"
 #include "addons/ingress-controller/backends.h"
+#include "addons/ingress-controller/external_addresses.h"
 #include "addons/ingress-controller/controller.h"
 #include "addons/ingress-controller/credentials.h"
 #include "addons/ingress-controller/gateway_api.h"
@@ -29,6 +30,7 @@ struct controller {
     struct informer *ingresses, *classes, *services, *slices, *secrets;
     struct informer *config; /* the administrator's ConfigMap alone */
     struct backends *backends;
+    struct external_addresses *external;
     struct avoidance *avoidance;
     struct credentials *credentials;
     struct gateway_api *gateway;
@@ -86,11 +88,11 @@ bool round_configure_relay(struct round *r, const cJSON *routes, cJSON *gateway,
                            struct error **err);
 /* Adds "passthrough" and "ranges" to the relay's document. */
 void round_add_passthrough(const struct round *r, const cJSON *routes, cJSON *document);
-/* Closes an Ingress whose proxy-ssl annotations the relay cannot apply to one of its backends. */
-void controller_check_backend_tls(struct controller *c, struct ingress *i);
 /* Adds the sockets for TLS backends to the relay's document, and their names to `secured`. */
 void round_add_backend_tls(const struct round *r, const cJSON *routes, cJSON *document,
                            cJSON *secured);
+/* The list of [ADDRESS, PORT] of a backend, also of an ExternalName. The caller frees it. */
+cJSON *round_copy_endpoints(const struct round *r, const char *backend);
 /* Copies the endpoints of each member of `backends` into the relay's document. */
 void round_add_endpoints(const struct round *r, cJSON *document, const cJSON *backends);
 /* The checked pair of a Secret, owned by the cache; NULL with the reason. */

@@ -77,10 +77,7 @@ void round_add_passthrough(const struct round *r, const cJSON *routes, cJSON *do
             if (!l->backend || !*l->host || strcmp(l->path, "/") != 0 || ingress->settings.closed ||
                 json_get(hosts, l->host) || !may_pass_through(r, l))
                 continue;
-            cleanup_json cJSON *endpoints = backends_copy_endpoints(r->c->backends, l->backend);
-            if (!cJSON_IsArray(endpoints))
-                continue;
-            json_map_set(hosts, l->host, json_dup(endpoints));
+            json_map_set(hosts, l->host, round_copy_endpoints(r, l->backend));
             json_map_set(ranges, l->host, ranges_of(ingress->settings.document));
         }
     }

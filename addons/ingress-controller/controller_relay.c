@@ -15,12 +15,21 @@ static cJSON *gateway_ports(const struct round *r)
     return ports;
 }
 
+cJSON *round_copy_endpoints(const struct round *r, const char *backend)
+{
+    cJSON *endpoints = backends_copy_endpoints(r->c->backends, backend);
+    if (cJSON_IsArray(endpoints))
+        return endpoints;
+    cleanup_json cJSON *alias = endpoints;
+    return external_addresses_get(r->c->external, json_str(alias, "external"));
+}
+
 void round_add_endpoints(const struct round *r, cJSON *document, const cJSON *backends)
 {
     const cJSON *backend;
     cJSON_ArrayForEach (backend, backends)
         json_map_set(json_ensure_object(document, "endpoints"), backend->string,
-                     backends_copy_endpoints(r->c->backends, backend->string));
+                     round_copy_endpoints(r, backend->string));
 }
 
 static void add_key_pairs(const struct round *r, cJSON *document, const cJSON *port)
@@ -57,6 +66,7 @@ bool round_configure_relay(struct round *r, const cJSON *routes, cJSON *gateway,
 {
     struct controller *c = r->c;
     cleanup_json cJSON *document = cJSON_CreateObject();
+    external_addresses_next_round(c->external);
     round_add_passthrough(r, routes, document);
     json_set(document, "blocked", json_dup(json_get(c->global.document, "block-cidrs")));
     json_set(document, "trusted", json_dup(json_get(c->global.document, "proxy-real-ip-cidr")));

@@ -145,8 +145,6 @@ static void claim_target(const struct translation *t, struct policy *p, const cJ
              mem_printf("Service \"%s\" has no port \"%.253s\"", key, section));
         cleanup_free char *unknown_port = mem_printf("%s/?", key);
         strmap_put(winners, unknown_port, p);
-    } else if (same_text(json_str_or(service->json, "spec.type", ""), "ExternalName")) {
-        deny(&p->accepted, "Invalid", mem_strdup("ExternalName Services are not supported"));
     }
 }
 

@@ -66,12 +66,6 @@ static bool find_service(void *ctx, const char *from, const char *ns, const char
                    key, wanted);
         return false;
     }
-    if (!is_served_by_nginx(r) &&
-        !strcmp(json_str_or(service->json, "spec.type", ""), "ExternalName")) {
-        *reason = "InvalidKind";
-        error_setf(err, "the ExternalName Service \"%s\" is not supported for this route", key);
-        return false;
-    }
     *h2c = !strcmp(json_str_or(found, "appProtocol", ""), "kubernetes.io/h2c");
     return true;
 }

@@ -3,14 +3,13 @@
 const { grpcRows, httpRows, streamRows } = require('./route-cases');
 const { classRows, gatewayRows, grantRows, policyRows } = require('./gateway-cases');
 
-// Service: plain HTTP/1.1. HTTPS: with a BackendTLSPolicy. h2c: with that appProtocol. Stream routes refuse ExternalName Services, and
-// have a row for that.
+// Service: plain HTTP/1.1. HTTPS: with a BackendTLSPolicy. h2c: with that appProtocol.
 const tables = {
   GatewayClass: { rows: classRows, backends: ['Service'] },
   Gateway: { rows: gatewayRows, backends: ['HTTPS'] },
-  TCPRoute: { rows: streamRows('TCPRoute'), backends: ['Service'] },
-  UDPRoute: { rows: streamRows('UDPRoute'), backends: ['Service'] },
-  TLSRoute: { rows: streamRows('TLSRoute'), backends: ['Service', 'HTTPS'] },
+  TCPRoute: { rows: streamRows('TCPRoute'), backends: ['Service', 'ExternalName'] },
+  UDPRoute: { rows: streamRows('UDPRoute'), backends: ['Service', 'ExternalName'] },
+  TLSRoute: { rows: streamRows('TLSRoute'), backends: ['Service', 'ExternalName', 'HTTPS'] },
   ReferenceGrant: { rows: grantRows, backends: ['Service', 'ExternalName', 'HTTPS'] },
   BackendTLSPolicy: { rows: policyRows, backends: ['HTTPS'] },
   GRPCRoute: { rows: grpcRows, backends: ['Service', 'ExternalName', 'HTTPS'] },

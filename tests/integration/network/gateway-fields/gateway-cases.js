@@ -115,7 +115,7 @@ const policyRows = [
   effect('targetRefs.kind', 'Bucket', SECURE, PLAIN),
   effect('targetRefs.name', 'nobody', SECURE, PLAIN),
   effect('targetRefs.sectionName', 'tcp-81', SECURE, PLAIN, { given: { 'targetRefs.sectionName': 'tcp-80' } }),
-  unsupported('targetRefs.name', '$id', PLAIN, INVALID, { backends: ['ExternalName'], given: { 'targetRefs.name': 'nobody' } }),
+  effect('targetRefs.name', '$id', PLAIN, SECURE, { backends: ['ExternalName'], given: { 'targetRefs.name': 'nobody' } }),
   unsupported('targetRefs.name', '$id', PLAIN, [...PLAIN, ignored('TCPRoute', 'BackendTLSPolicy')],
     { label: 'TCPRoute', routeKind: 'TCPRoute', given: { 'targetRefs.name': 'nobody' } }),
   unsupported('options', OPTIONS, SECURE, INVALID),

@@ -41,8 +41,6 @@ const hostRows = (kind) => [
 const streamRows = (kind) => [
   ...commonRows(kind),
   ...(kind === 'TLSRoute' ? hostRows(kind) : []),
-  unsupported('rules.backendRefs', [{ name: 'a', port: 80 }], `${kind} ResolvedRefs=False/BackendNotFound .*`,
-    ['no answer', invalidKind(kind)], { backends: ['ExternalName'], given: { 'rules.backendRefs.name': 'nobody' } }),
 ];
 
 // --- HTTPRoute and GRPCRoute ---

@@ -24,8 +24,14 @@ trusted="$verify, @proxy-ssl-secret: default/ca, @proxy-ssl-name: backend.test"
     ingress no-secret "$verify" secure
     ingress no-ca-key "$verify, @proxy-ssl-secret: site" secure
     ingress no-tls "@proxy-ssl-verify: 'on', @proxy-ssl-secret: ca"
-    ingress external "$trusted" external
-    echo '--- {apiVersion: v1, kind: Service, metadata: {name: external}, spec: {type: ExternalName, externalName: backend.test}}'
+    {
+        ingress external "$trusted" external
+        ingress external-wrong "${trusted/default\/ca/other-ca}" external
+        ingress external-loopback "$trusted" loopback
+    } | sed 's/number: 80/number: 9004/'
+    for pair in external=10.1.2.3 loopback=2130706433; do # that number is 127.0.0.1
+        echo "--- {apiVersion: v1, kind: Service, metadata: {name: ${pair%=*}}, spec: {type: ExternalName, externalName: '${pair#*=}'}}"
+    done
 } | apply
 settle
 check_output "a backend is not verified unless that is asked for" '^secure' get unverified
@@ -40,6 +46,9 @@ for name in wrong-ca wrong-grpc wrong-paged wrong-name no-name too-deep too-old 
     check_equal "$name: the backend gets no request, although other Ingresses have connections to it" "200 200 502" \
         "$(status unverified) $(status verified) $(status $name)"
 done
+comes_to "an ExternalName is verified" '^secure http/1.1 sni=backend.test' get external
+check_equal "and gets no request if that fails" 502 "$(status external-wrong)"
+check_equal "one that stands for a loopback address has no endpoints" 503 "$(status external-loopback)"
 check_output "the log says why" 'TLS to a backend failed.*not valid for other.test' cat "$WORK/controller.log"
 check_equal "a canary's backend is verified too" "200 502" "$(status with-canary) $(status with-canary / -H 'X-Canary: always')"
 while read -r name reason; do
@@ -49,7 +58,6 @@ done <<'TABLE'
 no-secret needs a proxy-ssl-secret
 no-ca-key it has no ca.crt
 no-tls needs the backend-protocol
-external ExternalName
 TABLE
 secret other-ca ca.crt=ca.crt | apply
 comes_to "a new CA takes effect" '^secure' get wrong-ca
