@@ -1,7 +1,12 @@
 #include "kube-proxy/config.h"
+#include <string.h>
+#include "common/base/log.h"
+#include "common/base/mem.h"
+#include "common/base/text.h"
+#include "common/json/json.h"
+#include "common/json/yaml.h"
+#include "common/program/config_render.h"
 
-/* kubeadm writes the sections of all modes. Where two set one flag, the later one wins, which in
- * its files is that of nftables. */
 static const struct config_field fields[] = {
     {"bindAddress", "bind-address", CONFIG_TEXT, false},
     {"clientConnection.kubeconfig", "kubeconfig", CONFIG_TEXT, false},
@@ -48,7 +53,7 @@ static const char *const always[] = {
     NULL,
 };
 
-const struct config_format proxy_config_format = {
+static const struct config_format proxy_config_format = {
     .program = "kube-proxy",
     .api_version = "kubeproxy.config.k8s.io/v1alpha1",
     .kind = "KubeProxyConfiguration",
@@ -56,3 +61,51 @@ const struct config_format proxy_config_format = {
     .harmless = harmless,
     .always = always,
 };
+
+/* kubeadm writes the sections of all modes. Only the mode nftables takes its masquerade settings
+ * from its own section, and all others from that of iptables. */
+static const char *unused_section(const char *mode)
+{
+    return same_text(mode, "nftables") ? "iptables" : "nftables";
+}
+
+static void choose_fields(const char *mode, struct config_field chosen[ARRAY_LEN(fields)])
+{
+    memcpy(chosen, fields, sizeof fields);
+    for (struct config_field *field = chosen; field->path; field++) {
+        const char *name = text_after(field->path, unused_section(mode));
+        if (name && text_after(name, ".masquerade"))
+            field->flag = "";
+    }
+}
+
+bool proxy_config_load(const char *path, const char *mode, const struct flag *flags, int argc,
+                       char **argv, struct error **err)
+{
+    cleanup_buf struct buf text = {0};
+    if (!buf_read_file(&text, path, NULL))
+        return config_fields_load(&proxy_config_format, path, flags, argc, argv, err);
+    cleanup_json cJSON *file = yaml_to_json(buf_str(&text), text.len, NULL);
+    if (!component_flag_given(argc, argv, "proxy-mode"))
+        mode = json_str_or(file, "mode", mode);
+    if (json_bool(json_get(file, unused_section(mode)), "masqueradeAll", false))
+        log_warn("Ignoring masqueradeAll in the section of another mode", "section",
+                 unused_section(mode));
+    struct config_field chosen[ARRAY_LEN(fields)];
+    choose_fields(mode, chosen);
+    struct config_format format = proxy_config_format;
+    format.fields = chosen;
+    return config_fields_load_text(&format, path, &text, flags, argc, argv, err);
+}
+
+char *proxy_config_render(const char *mode, const struct flag *flags)
+{
+    struct config_field chosen[ARRAY_LEN(fields)];
+    choose_fields(mode, chosen);
+    cleanup_json cJSON *page = cJSON_CreateObject();
+    cJSON *config = cJSON_AddObjectToObject(page, "kubeproxy.config.k8s.io");
+    json_set_str(config, "apiVersion", proxy_config_format.api_version);
+    json_set_str(config, "kind", proxy_config_format.kind);
+    config_render(config, chosen, flags);
+    return json_text(page);
+}

@@ -3,4 +3,8 @@
 #pragma once
 #include "common/program/config_fields.h"
 
-extern const struct config_format proxy_config_format;
+/* As config_fields_load(). mode: the value of --proxy-mode so far. */
+bool proxy_config_load(const char *path, const char *mode, const struct flag *flags, int argc,
+                       char **argv, struct error **err);
+/* The page /configz, which the caller frees. */
+char *proxy_config_render(const char *mode, const struct flag *flags);

@@ -169,6 +169,9 @@ static bool serve_metrics(struct proxy *p, struct error **err)
     int port;
     if (!*metrics_address)
         return true;
+    static struct component_text texts[] = {{"/proxyMode", "text/plain; charset=utf-8", NULL}, {"/configz", "application/json", NULL}, {0}};
+    texts[0].body = same_text(mode, "iptables") ? "iptables" : "nftables";
+    texts[1].body = proxy_config_render(mode, flags);
     zpages_start("kube-proxy", flags, COMPONENT_SERVER_PATHS);
     return read_address("metrics-bind-address", metrics_address, 10249, &host, &port, err) &&
            component_serve(
@@ -176,7 +179,7 @@ static bool serve_metrics(struct proxy *p, struct error **err)
                    .bind_address = host, .port = port, .ready = proxy_ready, .userdata = p,
                    .page = {.path = "/failures", .render = report_render_failures},
                    .second_page = {.path = AVOIDED_NODES_PATH, .render = proxy_render_avoided, .userdata = p},
-                   .has_zpages = true},
+                   .texts = texts, .has_zpages = true},
                err);
 }
 
@@ -196,8 +199,7 @@ static bool read_config_file(struct error **err)
         network_policy = false;
     if (!component_flag_given(argument_count, arguments, "cluster-cidr"))
         *cluster_cidr = 0;
-    return config_fields_load(&proxy_config_format, config_file, flags, argument_count, arguments,
-                              err) &&
+    return proxy_config_load(config_file, mode, flags, argument_count, arguments, err) &&
            features_configure(err);
 }
 
@@ -268,8 +270,8 @@ static bool run_proxy(struct error **err)
         error_setf(err, "--kubeconfig is required");
         return false;
     }
-    /* Beside another network plugin, clusterCIDR need not be set. */
-    settings.both_families = !*cluster_cidr && !*service_cidr && kernel_supports_ipv6_services();
+    /* Only with our own pod network do the ranges say which families the cluster has. */
+    settings.both_families = (!settings.configure_routes || (!*cluster_cidr && !*service_cidr)) && kernel_supports_ipv6_services();
     if (!kernel_support_probe(&settings, err) || !kube_client_config_find(kubeconfig, &config, err))
         return false;
     config.servers_file = mem_strdup(api_servers_file);

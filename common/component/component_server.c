@@ -33,6 +33,7 @@ struct component_server {
     bool (*healthy)(void *userdata, struct error **why);
     void *userdata;
     struct component_page page, second_page;
+    const struct component_text *texts;
     bool has_client_ca, has_short_paths, has_zpages;
     char *open_paths;
 };
@@ -249,6 +250,9 @@ static enum MHD_Result serve_page(void *server, struct MHD_Connection *connectio
         return reply_text(r, 200, "OK");
     if (r->server->has_short_paths && !strcmp(path, "/ready"))
         return serve_readiness(r, "OK");
+    for (const struct component_text *text = r->server->texts; text && text->path; text++)
+        if (!strcmp(path, text->path))
+            return reply_as(r, 200, text->content_type, text->body);
     if (r->server->page.path && !strcmp(path, r->server->page.path))
         return serve_own_page(r, &r->server->page);
     if (r->server->second_page.path && !strcmp(path, r->server->second_page.path))
@@ -388,6 +392,7 @@ struct component_server *component_serve(const struct component_server_options *
     s->ready = o->ready;
     s->healthy = o->healthy;
     s->page = o->page;
+    s->texts = o->texts;
     s->second_page = o->second_page;
     s->client = o->client;
     s->userdata = o->userdata;

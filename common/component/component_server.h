@@ -14,6 +14,10 @@ struct component_page {
     int (*render)(const void *userdata, const char *value, struct buf *body);
     const void *userdata;
 };
+/* A page that never changes, and needs no credentials. */
+struct component_text {
+    const char *path, *content_type, *body;
+};
 struct component_server_options {
     const char *bind_address; /* "0.0.0.0" includes IPv6 */
     int port;                 /* 0: none */
@@ -33,7 +37,8 @@ struct component_server_options {
     bool (*healthy)(void *userdata, struct error **why); /* /healthz and /livez; NULL: always */
     void *userdata;
     struct component_page page, second_page;
-    bool has_zpages; /* /flagz and /statusz, protected like /metrics */
+    const struct component_text *texts; /* ended by a NULL path, and kept; may be NULL */
+    bool has_zpages;                    /* /flagz and /statusz, protected like /metrics */
 };
 #define COMPONENT_SERVER_PATHS "/healthz,/livez,/metrics,/readyz"
 /* clang-format off */

@@ -200,7 +200,10 @@ void rules_print_hooks(struct buf *out, const struct rules_options *o)
     /* What is still addressed to the Services' range here is no Service; it must never leave by a
      * default route. It is not refused, so that the client tries again: the Service may be new. */
     if (*o->service_cidrs)
-        print_template(out, o, "", "  ct state new @F daddr @S " NOTE_REJECTED "  @F daddr @S drop\n");
+        print_template(out, o, "", "  ct state new @F daddr @S " NOTE_REJECTED);
+    /* Kubernetes' iptables mode lets it leave, so a network that overlaps the range is reachable. */
+    if (*o->service_cidrs && o->mode != PROXY_MODE_IPTABLES)
+        print_template(out, o, "", "  @F daddr @S drop\n");
     print_template(
         out, o, "",
         " }\n"
@@ -224,7 +227,12 @@ void rules_print_hooks(struct buf *out, const struct rules_options *o)
         "  ct state new ct status & dnat != dnat jump without-endpoints\n"
         "  jump unknown-services\n"
         " }\n"
-        " chain filter-output { type filter hook output priority 0; policy accept;\n"
+        " chain filter-output { type filter hook output priority 0; policy accept;\n");
+    /* That mode also leaves the node's own connections to an external address alone. */
+    if (o->mode == PROXY_MODE_IPTABLES)
+        print_template(out, o, "", "  @F daddr @cluster-ips");
+    print_template(
+        out, o, "",
         "  ct state new ct status & dnat != dnat jump without-endpoints\n"
         "  jump unknown-services\n"
         " }\n"
