@@ -575,12 +575,11 @@ bool cri_create_container(const struct cri *c, const char *sandbox_id, cri_conta
     return true;
 }
 
-void cri_read_exec_response(const Runtime__V1__ExecSyncResponse *answer, struct buf *output, int *exit_code)
+void cri_read_exec_response(const Runtime__V1__ExecSyncResponse *answer, size_t max, struct buf *output, int *exit_code)
 {
-    enum { MAX_OUTPUT = 16 * 1024 };
     const ProtobufCBinaryData *parts[] = {&answer->stdout, &answer->stderr};
     for (size_t i = 0; i < 2; i++)
-        buf_add(output, parts[i]->data, parts[i]->len > MAX_OUTPUT ? MAX_OUTPUT : parts[i]->len);
+        buf_add(output, parts[i]->data, parts[i]->len > max ? max : parts[i]->len);
     *exit_code = answer->exit_code;
 }
 

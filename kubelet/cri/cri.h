@@ -89,9 +89,9 @@ void cri_end_forgotten_task(const struct cri *c, const char *id);
 bool cri_remove_container(const struct cri *c, const char *id, struct error **err);
 bool cri_update_resources(const struct cri *c, const char *id, cri_resources *resources,
                           struct error **err);
-/* Appends a command's stdout, then its stderr, at most 16 KiB of each. */
-void cri_read_exec_response(const Runtime__V1__ExecSyncResponse *answer, struct buf *output,
-                            int *exit_code);
+/* Appends a command's stdout, then its stderr, at most `max` bytes of each. */
+void cri_read_exec_response(const Runtime__V1__ExecSyncResponse *answer, size_t max,
+                            struct buf *output, int *exit_code);
 
 /* Streams: *url (caller frees) is where the runtime's own server waits for the client, for a short
  * while. */

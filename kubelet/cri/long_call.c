@@ -15,7 +15,8 @@ static void finish(struct cri_long_call *call, ProtobufCMessage *response)
     kubelet_metrics_runtime(call->method, response != NULL,
                             (double)(time_monotonic_us() - call->began_us) / 1e6);
     if (response && call->method == exec_method)
-        cri_read_exec_response((void *)response, &call->output, &call->exit_code);
+        cri_read_exec_response((void *)response, call->output_max ? call->output_max : 16384,
+                               &call->output, &call->exit_code);
     if (response)
         protobuf_c_message_free_unpacked(response, NULL);
     call->done(call->userdata);

@@ -7,10 +7,11 @@ struct cri_long_call {
      * block. */
     void (*done)(void *userdata);
     void *userdata;
+    size_t output_max; /* of stdout and of stderr; 0 means 16 KiB */
     /* Valid from then on. */
     struct error *failure; /* NULL on success; the code 504 means a timeout */
     int exit_code;         /* of a command */
-    struct buf output;     /* its stdout, then its stderr, at most 16 KiB of each */
+    struct buf output;     /* its stdout, then its stderr */
     /* Private. */
     struct rpc_call *rpc;
     const char *method;

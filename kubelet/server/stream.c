@@ -17,6 +17,7 @@
 #include <strings.h>
 
 enum { COMMAND_MAX = 4096 };
+enum { RUN_OUTPUT_MAX = 16 << 20 }; /* the largest answer that Kubernetes accepts from a runtime */
 enum { PORTS_MAX = 128 }; /* each takes two of a WebSocket's 256 channels */
 
 enum stream_kind { STREAM_EXEC, STREAM_ATTACH, STREAM_PORT_FORWARD, STREAM_RUN };
@@ -285,7 +286,7 @@ static void run_command(struct stream *s, struct error **err)
     for (char *rest = words; rest;)
         json_append_str(argv, strsep(&rest, " "));
     struct command_wait wait = {PTHREAD_MUTEX_INITIALIZER, fiber_current(), false};
-    struct cri_long_call call = {.done = command_done, .userdata = &wait};
+    struct cri_long_call call = {.done = command_done, .userdata = &wait, .output_max = RUN_OUTPUT_MAX};
     cri_start_exec(&s->kubelet->cri, id, argv, 0, &call);
     wait_for_command(&wait, &call);
     const char *output = buf_str(&call.output);
