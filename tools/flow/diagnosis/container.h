@@ -73,6 +73,9 @@ void report_pull(const struct container *container, const cJSON *waiting);
 
 /* --- clues.c, dependencies.c, access.c. `log` is the passage of one error, or "". --- */
 bool explain_dependency(const struct container *container, cJSON *finding, const char *log);
+/* The same for only the Services and pods that the log keeps naming. */
+bool explain_named_dependency(const struct container *container, cJSON *finding,
+                              const struct logged_error *error);
 bool explain_token(const struct container *container, cJSON *finding, const char *log);
 bool explain_access(const struct container *container, cJSON *finding, const char *log);
 /* variables.c */

@@ -5,6 +5,7 @@
  */
 #include "tools/flow/diagnosis/targets.h"
 #include "common/base/address.h"
+#include "tools/flow/diagnosis/waits.h"
 #include "tools/flow/path/sockets.h"
 
 struct need {
@@ -133,40 +134,12 @@ static bool explain_outside(const struct need *need)
     return json_get(need->finding, "reason") != NULL;
 }
 
-/* Has the diagnosis come here because one of this Service's pods waits for the pod at hand? */
-static bool is_circular(const struct inquiry *inquiry, const cJSON *service)
-{
-    for (int i = 0; i < inquiry->depth; i++) {
-        const cJSON *pod = inquiry->chain[i].object;
-        if (field_is(pod, "kind", "Pod") && same_text(namespace_of(pod), namespace_of(service)) &&
-            is_selected(pod, json_path(service, "spec.selector")))
-            return true;
-    }
-    return false;
-}
-
 /* The Service is at fault, so its own examination names the cause. */
 static void explain_backend(const struct need *need, const cJSON *service, const cJSON *hop)
 {
     struct inquiry *inquiry = need->container->inquiry;
-    if (is_selected(need->container->pod, json_path(service, "spec.selector")) &&
-        same_text(namespace_of(service), namespace_of(need->container->pod)) &&
-        field_is(hop, "cause", "pods-not-ready,no-pods") &&
-        !condition_is(need->container->pod, "Ready", "True")) {
-        explain(need->finding,
-                SAY("own-service", ARG(connects, need->connects), ARG(service, name_of(service))));
-        confirm_field(need->finding, service, "spec.selector");
-        fix_name(need->finding, service, "spec.publishNotReadyAddresses");
+    if (explain_service_wait(need->container, need->finding, need->connects, service, hop))
         return;
-    }
-    if (field_is(hop, "cause", "pods-not-ready") &&
-        !condition_is(need->container->pod, "Ready", "True") && is_circular(inquiry, service)) {
-        explain(need->finding, SAY("circular-wait", ARG(connects, need->connects),
-                                   ARG(service, name_of(service))));
-        evidence_copy(need->finding, hop);
-        assume(need->finding, "both-are-waiting");
-        return;
-    }
     bool waits = examine(inquiry, service);
     cJSON *cause = cause_below(inquiry, service);
     explain_hop(need, hop);
@@ -175,25 +148,24 @@ static void explain_backend(const struct need *need, const cJSON *service, const
         json_set_str(need->finding, "reason", "dependency-starting");
 }
 
-/* For the name of one pod of a StatefulSet, such as db-1.db, that does not resolve. */
-static void examine_peer(const struct need *need)
+/* For the name of one pod, such as db-1.db, that does not resolve or answer. */
+static void explain_peer(const struct need *need, const cJSON *hop)
 {
     struct inquiry *inquiry = need->container->inquiry;
-    const cJSON *pod = need->container->pod, *set = top_owner(inquiry, pod);
-    cleanup_free char *name = mem_strndup(need->host, strcspn(need->host, "."));
-    const cJSON *peer = inquiry_get(inquiry, "pods", namespace_of(pod), name, NULL);
-    if (condition_is(peer, "Ready", "True") || json_get(need->finding, "fix"))
+    struct cluster_name name = cluster_name_of(need->container, need->host);
+    if (*name.hostname &&
+        explain_peer_wait(need->container, need->finding, need->connects, &name, hop))
         return;
-    if (field_is(set, "kind", "StatefulSet") && text_after(name, name_of(set))) {
-        advise(need->finding, SAY("peer/own-set/advice"));
-        add_detail(need->finding, SAY("peer/own-set", ARG(peer, name),
-                                      ARG(replicas, json_int(set, "spec.replicas", 1)),
-                                      ARG(policy, json_str(set, "spec.podManagementPolicy"))));
-    } else if (examine(inquiry, peer)) {
-        mark_consequence(inquiry, need->finding, cause_below(inquiry, peer));
-        if (!cause_below(inquiry, peer))
-            json_set_str(need->finding, "reason", "dependency-starting");
-    }
+    if (*name.hostname)
+        drop_advice(need->finding); /* that of the symptom, such as a probe */
+    explain_hop(need, hop);
+    const cJSON *peer = *name.hostname ? peer_or_its_set(inquiry, &name) : NULL;
+    if (condition_is(peer, "Ready", "True") || json_get(need->finding, "fix") ||
+        !examine(inquiry, peer))
+        return;
+    mark_consequence(inquiry, need->finding, cause_below(inquiry, peer));
+    if (!cause_below(inquiry, peer))
+        json_set_str(need->finding, "reason", "dependency-starting");
 }
 
 static bool explain_alias(const struct need *need, const cJSON *service)
@@ -253,6 +225,10 @@ static bool explain_need(const struct need *need)
         (!need->port && !service && field_is(hop, "role", "Port")) ||
         field_is(first_at(service, "spec.ports"), "protocol", "UDP"))
         return false;
+    /* Without a port, a mere name shows only whether there are pods behind it. */
+    if (!need->port && json_get(need->target, "mentioned") && !field_is(hop, "role", "Pods,DNS") &&
+        (!service || field_is(service, "spec.clusterIP", "None")))
+        return false;
     if (is_optional(need) ||
         (!need->fails && !container->runs_to_completion &&
          (field_is(hop, "cause", "no-service") ||
@@ -263,14 +239,14 @@ static bool explain_need(const struct need *need)
     }
     if (service && field_is(hop, "role", "Pods,Port"))
         explain_backend(need, service, hop);
+    else if (field_is(hop, "role", "Pods,Port"))
+        explain_peer(need, hop);
     else
         explain_hop(need, hop);
     /* The path ends at its first fault, and the Service may have another. */
     if (field_is(hop, "cause", "dns") || json_get(hop, "blocksDNS"))
         examine(container->inquiry, inquiry_get(container->inquiry, "services",
                                                 namespace_of(container->pod), need->host, NULL));
-    else if (!service && field_is(hop, "cause", "no-pods"))
-        examine_peer(need);
     else if (field_is(hop, "cause", "no-service") &&
              json_find(json_path(container->pod, "spec.containers"), "name", need->host))
         add_detail(need->finding, SAY("no-service/container", ARG(host, need->host)));
@@ -285,15 +261,17 @@ static bool is_telemetry(const cJSON *target)
            pattern_test(&telemetry, json_str_or(target, "source.arguments.variable", ""));
 }
 
-bool explain_dependency(const struct container *container, cJSON *finding, const char *log)
+/* only_named: leaves out all but the cluster's Services and pods that the log names. */
+static bool explain_targets(const struct container *container, cJSON *finding, const char *log,
+                            bool only_named)
 {
-    /* What the error is not about may be broken too, but is not its cause. */
-    if (*log && !is_network_error(log) && !is_vague_error(log))
-        return false;
     cleanup_json cJSON *targets = targets_of(container, log);
     const cJSON *target;
     cJSON_ArrayForEach (target, targets) {
         bool is_logged = json_get(target, "logged") != NULL;
+        if (only_named &&
+            !(is_logged && cluster_name_of(container, json_str(target, "host")).service))
+            continue;
         if ((!is_logged && json_get(targets->child, "logged") &&
              json_get(targets->child, "configured")) ||
             (is_telemetry(target) && (!is_logged || field_is(finding, "cause", "dependency"))))
@@ -313,5 +291,19 @@ bool explain_dependency(const struct container *container, cJSON *finding, const
         weigh_need(&need);
         return true;
     }
-    return false;
+    return explain_pod_wait(container, finding) || explain_group_wait(container, finding);
+}
+
+bool explain_dependency(const struct container *container, cJSON *finding, const char *log)
+{
+    /* What the error is not about may be broken too, but is not its cause. */
+    return explain_targets(container, finding, log,
+                           *log && !is_network_error(log) && !is_vague_error(log));
+}
+
+bool explain_named_dependency(const struct container *container, cJSON *finding,
+                              const struct logged_error *error)
+{
+    bool counts = !error->is_tolerated && error->count > 1 && error->is_ongoing;
+    return explain_targets(container, finding, counts ? error->passage : "", true);
 }

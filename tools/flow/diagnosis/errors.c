@@ -20,6 +20,15 @@ PATTERN(
     "optional|continuing|carrying on|falling back|fall ?back|using (the )?(built.in |cached )?(default|cache|value)"
     "|non-fatal|harmless|ignor(ed|ing)|skipp(ed|ing)|(running|serving|on) without|\\b(tracing|telemetry|metrics) (is |are )?(off|disabled)");
 
+#define FAILURE                                                                                    \
+    "^.*(refused|timed? ?out|unreachable|unavailable|no route|bad address|ENOTFOUND|EAI_AGAIN|NXDOMAIN|no such host|resol(ve|ution)|not known|unknown ?host|host not found|translate host|(can.?t|not|failed to|unable to) (connect|reach)|waiting for|no response|fetch failed|^Terminated).*"
+
+bool is_network_error(const char *text)
+{
+    PATTERN(failure, FAILURE);
+    return pattern_test(&failure, text);
+}
+
 bool is_vague_error(const char *text)
 {
     PATTERN(

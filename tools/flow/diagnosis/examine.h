@@ -111,7 +111,7 @@ bool is_silent_everywhere(struct inquiry *inquiry, const char *component);
 void report_refusal(struct inquiry *inquiry, const cJSON *object, const struct phrase *what,
                     const char *message);
 
-/* --- workloads.c, jobs.c --- */
+/* --- workloads.c, jobs.c, cron_jobs.c --- */
 void follow_replica_sets(struct inquiry *inquiry, const cJSON *deployment);
 void follow_own_pods(struct inquiry *inquiry, const cJSON *workload);
 void follow_jobs(struct inquiry *inquiry, const cJSON *cron_job);
@@ -121,6 +121,8 @@ void examine_stateful_set(struct inquiry *inquiry, const cJSON *set);
 void examine_daemon_set(struct inquiry *inquiry, const cJSON *set);
 /* For a workload that has fewer pods than it should. It always reports. */
 void report_missing_pods(struct inquiry *inquiry, const cJSON *workload);
+bool check_suspended(struct inquiry *inquiry, const cJSON *object); /* a Job or CronJob */
+const cJSON *newer_object(const cJSON *a, const cJSON *b);          /* either may be NULL */
 void examine_job(struct inquiry *inquiry, const cJSON *job);
 void examine_cron_job(struct inquiry *inquiry, const cJSON *cron_job);
 

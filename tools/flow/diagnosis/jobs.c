@@ -1,12 +1,12 @@
-/* Jobs and CronJobs. A Job is judged by its running pods and by the last one that failed, unless
- * a later attempt has come further. A CronJob is judged by its unfinished Jobs and its latest
- * one, so an old failure is no finding. */
+/* A Job is judged by its running pods and by the last one that failed, unless a later attempt has
+ * come further. A first failure without a known cause is no alarm while the Job may try again, and
+ * a Job that has completed is checked for an error at the end of its log. */
 #include "tools/flow/diagnosis/leads.h"
 #include "tools/flow/path/sockets.h"
 
 enum { SIDECAR_SECONDS = 10, RETRY_SECONDS = 10, USUAL_RETRIES = 2, COMMAND_SHOWN = 160 };
 
-static bool check_suspended(struct inquiry *inquiry, const cJSON *object)
+bool check_suspended(struct inquiry *inquiry, const cJSON *object)
 {
     if (!json_bool(object, "spec.suspend", false))
         return false;
@@ -16,7 +16,7 @@ static bool check_suspended(struct inquiry *inquiry, const cJSON *object)
     return true;
 }
 
-static const cJSON *newer(const cJSON *a, const cJSON *b)
+const cJSON *newer_object(const cJSON *a, const cJSON *b)
 {
     static const char path[] = "metadata.creationTimestamp";
     return seconds_at(a, path) > seconds_at(b, path) ? a : b;
@@ -27,12 +27,20 @@ static void report_failed_job(struct inquiry *inquiry, const cJSON *job, const c
 {
     cJSON *cause = inquiry->last_stuck;
     bool is_deadline = field_is(condition, "reason", "DeadlineExceeded");
+    const cJSON *owner = first_at(job, "metadata.ownerReferences"),
+                *cron_job = field_is(owner, "kind", "CronJob")
+                                ? inquiry_get(inquiry, "cronjobs.batch", namespace_of(job),
+                                              json_str_or(owner, "name", ""), NULL)
+                                : NULL;
     cJSON *finding = report(
         inquiry, job, STUCK, "controller-manager",
         SAY("job-failed", ARG(message, json_str_or(condition, "message", "no reason is given")),
-            ARG(isDeadline, is_deadline)));
+            ARG(isDeadline, is_deadline), ARG(cronJob, cron_job ? name_of(cron_job) : NULL),
+            ARG(deadline, is_deadline ? json_int(job, "spec.activeDeadlineSeconds", 0) : 0)));
     confirm_part(finding, job, condition);
-    if (is_deadline)
+    if (is_deadline && cron_job)
+        fix_name(finding, cron_job, "spec.jobTemplate.spec.activeDeadlineSeconds");
+    else if (is_deadline)
         fix_name(finding, job, "spec.activeDeadlineSeconds");
     else
         assume(finding, "cause-is-in-its-pods");
@@ -108,7 +116,7 @@ static void check_completed(struct inquiry *inquiry, const cJSON *job)
     const cJSON *pod, *last = NULL;
     cJSON_ArrayForEach (pod, inquiry_pods_of(inquiry, job))
         if (field_is(pod, "status.phase", "Succeeded"))
-            last = newer(last, pod);
+            last = newer_object(last, pod);
     struct container container = container_in(inquiry, last, first_at(last, "spec.containers"));
     struct logged_error error = last_error(last ? container_log(&container, false) : NULL);
     if (error.kind == LINE_ERROR && !error.is_tolerated)
@@ -136,7 +144,7 @@ void examine_job(struct inquiry *inquiry, const cJSON *job)
         active += !pod_has_ended(pod);
         succeeded += field_is(pod, "status.phase", "Succeeded");
         if (field_is(pod, "status.phase", "Failed"))
-            last_failed = newer(last_failed, pod);
+            last_failed = newer_object(last_failed, pod);
         else if (!pod_has_ended(pod) && !examine(inquiry, pod))
             check_sidecar(inquiry, job, pod);
     }
@@ -171,75 +179,4 @@ void examine_job(struct inquiry *inquiry, const cJSON *job)
     } else {
         report_missing_pods(inquiry, job);
     }
-}
-
-/* A Job that was deleted for its successor leaves only Events. */
-static void check_replaced(struct inquiry *inquiry, const cJSON *cron_job)
-{
-    if (!field_is(cron_job, "spec.concurrencyPolicy", "Replace") ||
-        json_path(cron_job, "status.lastSuccessfulTime") || inquiry->last_stuck ||
-        !inquiry_event(inquiry, cron_job, (struct event_filter){.reasons = "SuccessfulDelete"}))
-        return;
-    cJSON *finding = report(inquiry, cron_job, STUCK, NULL, SAY("schedule/replaced"));
-    cite_part(finding, cron_job, json_get(cron_job, "status"));
-    fix_name(finding, cron_job, "spec.concurrencyPolicy");
-}
-
-static void check_overrun(struct inquiry *inquiry, const cJSON *cron_job, const cJSON *job)
-{
-    const cJSON *skipped =
-        inquiry_event(inquiry, cron_job, (struct event_filter){.reasons = "JobAlreadyActive"});
-    if (!json_int(job, "status.active", 0) || inquiry->last_stuck ||
-        event_time(skipped) <= seconds_at(job, "metadata.creationTimestamp"))
-        return;
-    cJSON *finding =
-        report(inquiry, cron_job, HINT, NULL, SAY("schedule/overrun", ARG(job, name_of(job))));
-    cite_event(finding, skipped);
-    fix_name(finding, cron_job, "spec.jobTemplate.spec.activeDeadlineSeconds");
-}
-
-static const cJSON *latest_job(struct inquiry *inquiry, const cJSON *cron_job)
-{
-    const cJSON *job, *latest = NULL;
-    cJSON_ArrayForEach (job, inquiry_list(inquiry, "jobs.batch", namespace_of(cron_job), NULL))
-        if (is_owned_by(job, cron_job))
-            latest = newer(latest, job);
-    return latest;
-}
-
-void follow_jobs(struct inquiry *inquiry, const cJSON *cron_job)
-{
-    if (json_bool(cron_job, "spec.suspend", false))
-        return;
-    const cJSON *job, *latest = latest_job(inquiry, cron_job);
-    cJSON_ArrayForEach (job, inquiry_list(inquiry, "jobs.batch", namespace_of(cron_job), NULL))
-        if (job == latest || (is_owned_by(job, cron_job) && !condition_is(job, "Failed", "True") &&
-                              !condition_is(job, "Complete", "True")))
-            examine(inquiry, job);
-}
-
-void examine_cron_job(struct inquiry *inquiry, const cJSON *cron_job)
-{
-    if (check_suspended(inquiry, cron_job))
-        return;
-    const cJSON *latest = latest_job(inquiry, cron_job);
-    if (!latest)
-        add_doubt(inquiry, SAY("schedule/no-job", ARG(cronJob, name_of(cron_job))));
-    check_replaced(inquiry, cron_job);
-    check_overrun(inquiry, cron_job, latest);
-    const cJSON *warning = inquiry_event(
-        inquiry, cron_job,
-        (struct event_filter){
-            .reasons =
-                "FailedCreate,UnknownTimeZone,UnparseableSchedule,InvalidSchedule,MissSchedule"});
-    const char *message = json_str_or(warning, "message", "");
-    if (event_time(warning) <= seconds_at(latest, "metadata.creationTimestamp"))
-        check_component(inquiry, cron_job,
-                        (struct duty){"controller-manager", NULL, SAY("action/start-jobs")});
-    else if (field_is(warning, "reason", "FailedCreate"))
-        report_refusal(inquiry, cron_job, SAY("action/create-job"), message);
-    else
-        confirm_event(report(inquiry, cron_job, STUCK, "controller-manager",
-                             SAY("schedule", ARG(message, message))),
-                      warning);
 }

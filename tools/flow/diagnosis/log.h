@@ -55,5 +55,6 @@ struct logged_error recurring_error(const struct log *log, int64_t now, int64_t 
 /* Do the last lines say that the program does without something? */
 bool log_ends_tolerant(const struct log *log);
 
+bool is_network_error(const char *text);
 /* Does it say only that something failed, as "startup failed" does? */
 bool is_vague_error(const char *text);

@@ -2,7 +2,7 @@
  * A program may open its port or create a probed file late, so a mismatch is no cause if the
  * container's own command names what the probe asks for. */
 #include "common/api/quantity.h"
-#include "tools/flow/diagnosis/container.h"
+#include "tools/flow/diagnosis/mentions.h"
 #include "tools/flow/path/port.h"
 #include "tools/flow/path/sockets.h"
 
@@ -142,6 +142,25 @@ bool probe_awaits_command(const struct container *container, const cJSON *probe)
     return container_mentions(container, file ? file : path + (*path == '/'));
 }
 
+/* A program that waits for something may not serve the probe's path or open its port until then. */
+static bool explain_wait(const struct container *container, cJSON *finding, const cJSON *probe,
+                         const char *failure, const struct logged_error *error)
+{
+    const cJSON *handler = handler_of(probe);
+    const char *name = json_str(handler, "port");
+    int port = name ? port_by_name(container->pod, name) : (int)json_int(handler, "port", 0);
+    if (!strstr(failure, "statuscode: 404"))
+        return strstr(failure, "refused") && declares(container, port) &&
+               !json_str(handler, "host") && explain_named_dependency(container, finding, error);
+    if (!probe_awaits_command(container, probe))
+        return explain_named_dependency(container, finding, error);
+    cleanup_free char *lines = waiting_lines(container);
+    return explain_dependency(
+               container, finding,
+               is_network_error(error->passage) && !error->is_tolerated ? error->passage : "") ||
+           is_about_waiting(lines);
+}
+
 bool explain_probe(const struct container *container, cJSON *finding, const char *kind,
                    const char *failure, const struct logged_error *error)
 {
@@ -167,6 +186,8 @@ bool explain_probe(const struct container *container, cJSON *finding, const char
     /* The probe may be right, and the program unable to answer. */
     if (pattern_occurs(failure, "deadline|timed? ?out") && error->count > 1 &&
         !error->is_tolerated && explain_by_log(container, finding, error))
+        return true;
+    if (explain_wait(container, finding, probe, failure, error))
         return true;
     for (size_t i = 0; i < ARRAY_LEN(answers); i++)
         if ((!answers[i].handler || json_get(probe, answers[i].handler)) &&

@@ -4,11 +4,10 @@
  * reported only if its path through the cluster is broken. */
 #include "tools/flow/diagnosis/targets.h"
 #include "common/base/address.h"
+#include "tools/flow/diagnosis/mentions.h"
 
 enum { TARGETS_MAX = 12 };
 #define HOST "([a-z0-9](?:[\\w.-]{0,250}[a-z0-9])?)"
-#define FAILURE                                                                                    \
-    "^.*(refused|timed? ?out|unreachable|unavailable|no route|bad address|ENOTFOUND|EAI_AGAIN|NXDOMAIN|no such host|resol(ve|ution)|not known|unknown ?host|host not found|translate host|(can.?t|not|failed to|unable to) (connect|reach)|waiting for|no response|fetch failed|^Terminated).*"
 
 /* Each has the groups host and port. */
 static const char *const address_patterns[] = {
@@ -127,12 +126,6 @@ static bool is_meant(const struct container *container, const cJSON *target, con
     return (alias && has_word(failures, alias)) || pattern_occurs(failures, pattern);
 }
 
-bool is_network_error(const char *text)
-{
-    PATTERN(failure, FAILURE);
-    return pattern_test(&failure, text);
-}
-
 static cJSON *configured_targets(const struct container *container, bool with_files)
 {
     cJSON *targets = cJSON_CreateArray();
@@ -171,8 +164,11 @@ cJSON *targets_of(const struct container *container, const char *error)
 {
     PATTERN(request, ", (client|server|request|host|referrer): [^,]*");
     cleanup_free char *logged = pattern_replace(&request, is_network_error(error) ? error : "", "");
+    cleanup_free char *any_error = pattern_replace(&request, error, "");
+    cleanup_json cJSON *mentioned = mentioned_addresses(container, any_error);
     cleanup_json cJSON *observed = observed_failures(container), *named = cJSON_CreateArray();
-    cleanup_json cJSON *configured = configured_targets(container, *logged || observed->child);
+    cleanup_json cJSON *configured =
+        configured_targets(container, *logged || observed->child || mentioned->child);
     cJSON *targets = cJSON_CreateArray();
     const cJSON *item, *failure;
     cJSON_ArrayForEach (item, configured)
@@ -181,6 +177,12 @@ cJSON *targets_of(const struct container *container, const char *error)
     add_addresses(named, logged, NULL);
     cJSON_ArrayForEach (item, named)
         merge(targets, item, "logged", NULL);
+    cJSON_ArrayForEach (item, mentioned) {
+        if (json_find(targets, "host", json_str(item, "host")))
+            continue;
+        merge(targets, item, "mentioned", NULL);
+        merge(targets, item, "logged", NULL);
+    }
     cJSON_ArrayForEach (failure, observed) {
         cJSON_ArrayForEach (item, configured)
             if (is_meant(container, item, json_str(failure, "host")))

@@ -3,10 +3,10 @@
 #include "tools/flow/diagnosis/container.h"
 
 /* Returns [{"host": ..., "port": 0 if unknown, "source": a phrase, "logged": true, "observed":
- * ...}]. Those that the error names or that the cluster saw fail come first. The caller frees it.
+ * ..., "mentioned": true if it is only a name in the log}]. Those that the error names or that the
+ * cluster saw fail come first. The caller frees it.
  */
 cJSON *targets_of(const struct container *container, const char *error);
-bool is_network_error(const char *text);
 /* observed.c: the same, with only host, port and source, for what the kubelet, kube-proxy and DNS
  * saw fail. */
 cJSON *observed_failures(const struct container *container);

@@ -1,6 +1,9 @@
 """Jobs, init containers and hooks."""
 from programs import *
 
+RUN_NAME = """env: [{name: RUN, valueFrom: {fieldRef: {fieldPath: "metadata.labels['job-name']"}}}]"""
+SECOND_RUN = ["create job task-1 --from=cronjob/task", "wait job/task-1 --for=condition=Failed --timeout=240s", "create job task-2 --from=cronjob/task"]
+
 case("job-sidecar", "the second container never ends", "container helper keeps running", job("true", beside=[container(name="helper")]), ask="job/task")
 case("init-file", "it waits for a later container", "waits for its init container.*until . -f /d/go", workload("touch /d/go", init=[container("until [ -f /d/go ]; do sleep 5; done", name="wait")]),
      hint=True)
@@ -10,6 +13,15 @@ case("server-as-init", "an init container is a server", "restartPolicy: Always",
 case("job-deadline", "the deadline is shorter than the work", "activeDeadlineSeconds", job("sleep 100", spec="activeDeadlineSeconds: 10"), ask="job/task")
 case("cron-hung-run", "a run that hangs holds back all later ones", "Forbid|concurrencyPolicy|JobAlreadyActive",
      cron_job("echo exporting; mkfifo /tmp/rows; gzip </tmp/rows", "schedule: '* * * * *', concurrencyPolicy: Forbid"), then=["sleep 100"], ask="cronjob/task", hint=True)
+case("cron-last-failed", "the next run is under way, and the last one has failed", "can't open '/data/orders'",
+     edit(cron_job(":"), "spec.jobTemplate.spec", job("[ $RUN = task-1 ] || sleep 900; cat /data/orders", RUN_NAME, spec="backoffLimit: 0")["spec"]),
+     then=SECOND_RUN, ask="cronjob/task", also=r"is running Job task-2, but its last run failed \(Job task-1\)")
+case("cron-failed-deleted", "each run exceeds its deadline, and failed Jobs are not kept", "last run.*longer than specified deadline.*activeDeadlineSeconds",
+     edit(cron_job(":", "schedule: '* * * * *', failedJobsHistoryLimit: 0"), "spec.jobTemplate.spec", job("sleep 900", spec="activeDeadlineSeconds: 3")["spec"]),
+     then=["sleep 15"], ask="cronjob/task")
+case("cron-deadline-raised", "the last run exceeded a deadline that has been raised since", "its last run failed.*changed since",
+     edit(cron_job(":"), "spec.jobTemplate.spec", job("sleep 900", spec="activeDeadlineSeconds: 3")["spec"]),
+     then=[*SECOND_RUN[:2], patch("cronjob/task", "spec: {jobTemplate: {spec: {activeDeadlineSeconds: 2000}}}"), SECOND_RUN[2]], ask="cronjob/task", hint=True)
 case("job-index-range", "there are more completions than shards", "IndexError|out of range",
      job("python3 -c \"import os; print(os.environ['SHARDS'].split()[int(os.environ['JOB_COMPLETION_INDEX'])])\"", f"{PYTHON}, {env(SHARDS='eu us')}",
          spec="completionMode: Indexed, completions: 3, backoffLimit: 1"), ask="job/task")
