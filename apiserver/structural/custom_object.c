@@ -86,9 +86,10 @@ static const char *go_type_of(const cJSON *v)
                                : "<nil>";
 }
 
-/* One of the three values that the scale subresource shows. */
-static void check_scale_value(const struct custom_type *c, const cJSON *object, const char *member,
-                              struct field_errors *e)
+/* One of the three values that the scale subresource shows. Earlier releases stored values of any
+ * type there, which may stay. */
+static void check_scale_value(const struct custom_type *c, const cJSON *object, const cJSON *old,
+                              const char *member, struct field_errors *e)
 {
     const char *path = json_map_str(c->scale, member);
     const cJSON *v = path && *path == '.' ? json_path(object, path + 1) : NULL;
@@ -101,13 +102,26 @@ static void check_scale_value(const struct custom_type *c, const cJSON *object, 
         buf_printf(&why, "%s accessor error: ", path);
         go_print_value(v, &why);
         buf_printf(&why, " is of the type %s, expected %s", go_type_of(v), expected);
-        field_invalid_bare(e, PATH_ROOT(path), selector ? "\"\"" : "0", buf_str(&why));
+        if (!json_equal_at(object, old, path + 1))
+            field_invalid_bare(e, PATH_ROOT(path), selector ? "\"\"" : "0", buf_str(&why));
         return;
     }
     if (v->valuedouble < 0)
         field_invalid(e, PATH_ROOT(path), v, "should be a non-negative integer");
     else if (v->valuedouble > INT32_MAX)
         field_invalid(e, PATH_ROOT(path), v, "should be less than or equal to %d", INT32_MAX);
+}
+
+/* Mistakes that were stored earlier count too, but must not keep finalizers from being removed. */
+static void check_embedded(const struct custom_type *c, const cJSON *object, const cJSON *old,
+                           struct field_errors *errors)
+{
+    structural_check_embedded(c->schema, object, NULL, errors);
+    if (!json_path(old, "metadata.deletionTimestamp"))
+        return;
+    cleanup_field_errors struct field_errors known = {0};
+    structural_check_embedded(c->schema, old, NULL, &known);
+    field_errors_subtract(errors, &known);
 }
 
 /* Errors with which rules (x-kubernetes-validations) cannot be evaluated. */
@@ -138,15 +152,15 @@ void custom_validate(const struct schema_type *t, const cJSON *object, const cJS
     size_t before = errors->count;
     if (!status_only) {
         structural_validate(c->schema, object, old, NULL, errors);
-        check_scale_value(c, object, "specReplicasPath", errors);
+        check_scale_value(c, object, old, "specReplicasPath", errors);
         if (c->has_embedded)
-            structural_check_embedded(c->schema, object, NULL, errors);
+            check_embedded(c, object, old, errors);
     } else if (json_get(object, "status")) {
         structural_validate(json_path(c->schema, "properties.status"), json_get(object, "status"),
                             json_get(old, "status"), PATH_ROOT("status"), errors);
     }
-    check_scale_value(c, object, "statusReplicasPath", errors);
-    check_scale_value(c, object, "labelSelectorPath", errors);
+    check_scale_value(c, object, old, "statusReplicasPath", errors);
+    check_scale_value(c, object, old, "labelSelectorPath", errors);
     if (field_errors_full(errors))
         return;
     for (size_t i = before; c->rules && i < errors->count; i++)

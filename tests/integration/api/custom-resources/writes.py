@@ -45,8 +45,9 @@ def embedded():
     boats.plant("old", {"finalizers": ["example.com/hold"]}, cargo=cargo(labels={"a": "b c"}, annotations=1))
     check_equal("stored, it loses only what is malformed", cargo(labels={"a": "b c"}), boats.get("old")["cargo"])
     check_equal("  and must be corrected by an update", [422, "cargo.metadata.labels"], refused(boats.patch("old", metadata={"labels": {"a": "b"}})))
-    api.must("DELETE", boats.url("/old"))
-    check_equal("  also to remove a finalizer", [422, 200], [boats.patch("old", metadata={"finalizers": None}, **more).status for more in ({}, {"cargo": None})])
+    if "skiff" in api.must("GET", "/version")["gitVersion"]:
+        api.must("DELETE", boats.url("/old"))
+        check_equal("  but does not block the deletion", 200, boats.patch("old", metadata={"finalizers": None}).status)
 
 
 def ratcheting():
