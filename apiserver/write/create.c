@@ -20,10 +20,10 @@ enum { NAME_ATTEMPTS = 8, NAME_MAX_LENGTH = 63, NAMESPACE_ATTEMPTS = 5 };
 
 /* Under faults the seed chooses the first name. A snapshot may have that one, so others are random.
  */
-static void generate_name(const struct write *w, cJSON *object, const char *base, bool is_first)
+static void generate_name(const struct write *w, cJSON *object, bool is_first)
 {
     char suffix[6];
-    base = json_str_or(object, "metadata.generateName", base); /* admission may have changed it */
+    const char *base = json_str_or(object, "metadata.generateName", "");
     if (faults_are_on && is_first)
         meta_name_suffix_of(faults_name_number(w->r->plural, w->req->info.ns, base), suffix);
     else
@@ -129,8 +129,8 @@ static bool add_server_fields(struct write *w, cJSON *object, struct error **err
            (!w->r->prepare || w->r->prepare(object, NULL, NULL, err));
 }
 
-/* All before the allocation. generate: the beginning of the name that is to be made up, or NULL. */
-static bool admit_and_validate(struct write *w, struct admission_request *a, const char *generate,
+/* All before the allocation. Sets whether it has generated the name. */
+static bool admit_and_validate(struct write *w, struct admission_request *a, bool *is_generated,
                                struct error **err)
 {
     cJSON *object = a->object;
@@ -148,8 +148,10 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
         w->r->note_requestor(w, object);
     if (!admission_mutate(a, err) || (a->changed && !meta_check_namespace(w, object, err)))
         return false;
-    if (generate && !*json_str_or(object, "metadata.name", ""))
-        generate_name(w, object, generate, true);
+    *is_generated = *json_str_or(object, "metadata.generateName", "") &&
+                    !*json_str_or(object, "metadata.name", "");
+    if (*is_generated)
+        generate_name(w, object, true);
     meta_before_create(w, object);
     if (!add_server_fields(w, object, err))
         return false;
@@ -167,10 +169,8 @@ enum create_result write_try_create(struct write *w, cJSON *object, struct error
 {
     cleanup_admission struct admission_request a;
     write_admission(w, ADMISSION_CREATE, NULL, object, NULL, &a);
-    const char *base = json_str_or(object, "metadata.generateName", "");
-    cleanup_free char *generate =
-        *base && !*json_str_or(object, "metadata.name", "") ? mem_strdup(base) : NULL;
-    if (!admit_and_validate(w, &a, generate, err))
+    bool is_generated;
+    if (!admit_and_validate(w, &a, &is_generated, err))
         return CREATE_REFUSED;
     if (w->dry_run)
         return reply_dry_run(w, &a, err) ? CREATE_ANSWERED : CREATE_REFUSED;
@@ -183,9 +183,9 @@ enum create_result write_try_create(struct write *w, cJSON *object, struct error
             write_reply_stored(w, 201, s);
             return CREATE_ANSWERED;
         }
-        if (!generate || !error_is(*err, "AlreadyExists") || attempt == NAME_ATTEMPTS)
+        if (!is_generated || !error_is(*err, "AlreadyExists") || attempt == NAME_ATTEMPTS)
             break;
-        generate_name(w, object, generate, false);
+        generate_name(w, object, false);
         default_whole_object(w->r, object); /* a label may carry the name */
     }
     if (error_is(*err, "AlreadyExists")) {
