@@ -58,7 +58,8 @@ static void ask_all(struct write *w, struct question *questions, size_t count)
     for (size_t i = 0; i < count; i++) {
         cleanup_free char *base = backend_kubelet_url(w->req->storage, questions[i].node, NULL);
         if (base)
-            questions[i].url = mem_printf("%s/stats/summary?only_cpu_and_memory=true", base);
+            questions[i].url =
+                mem_printf("%s/stats/summary?only_cpu_and_memory=true&skiffWindow=true", base);
     }
     while (started + 1 < count && started < ARRAY_LEN(threads) &&
            thread_start(&threads[started], fetch_kubelet_summaries, &all))

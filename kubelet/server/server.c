@@ -292,6 +292,7 @@ static void serve_stats(void *arg)
         break;
     default:
         type = "application/json";
+        s.shows_windows = query_bool(j->request, "skiffWindow");
         stats_write_summary(j->k, &s, j->kind == SUMMARY_SMALL, &out);
     }
     size_t len = out.len;

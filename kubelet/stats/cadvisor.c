@@ -97,9 +97,10 @@ DETAILS_GETTER(get_oom_kills, has_memory, d->oom_kills)
 #define PRESSURE_GETTER(name, kind, line)                                                          \
     static bool name(const struct subject *s, double *v)                                           \
     {                                                                                              \
-        if (!s->m->details || !s->m->details->pressure[kind].known)                                \
+        const struct pressure *pressure = details_pressure(s->m->details, kind);                   \
+        if (!pressure)                                                                             \
             return false;                                                                          \
-        *v = (double)s->m->details->pressure[kind].line.total_us / 1e6;                            \
+        *v = (double)pressure->line.total_us / 1e6;                                                \
         return true;                                                                               \
     }
 PRESSURE_GETTER(get_cpu_stalled, STALLED_CPU, full)

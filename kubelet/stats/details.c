@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "common/base/buf.h"
 #include "common/base/mem.h"
+#include "common/program/features.h"
 #include "kubelet/cgroup/usage.h"
 
 /* --- pressure --- */
@@ -42,6 +43,15 @@ static void read_pressure(const char *format, const char *dir, struct pressure o
         if (buf_read_file(&text, path, NULL))
             details_parse_pressure(buf_str(&text), &out[i]);
     }
+}
+
+const struct pressure *details_pressure(const struct group_details *details,
+                                        enum pressure_kind kind)
+{
+    static const struct pressure zeros;
+    if (details && details->pressure[kind].known)
+        return &details->pressure[kind];
+    return details && !version_reached(36) ? &zeros : NULL;
 }
 
 /* --- disks --- */

@@ -37,6 +37,11 @@ struct group_details {
 void details_of_cgroup(const struct cgroups *g, const char *path, struct group_details *out);
 void details_of_node(const struct cgroups *g, struct group_details *out); /* pressure alone */
 
+/* What to report, or NULL. Before 1.36, Kubernetes reports zeros if the kernel has no figures.
+ * `details` may be NULL. */
+const struct pressure *details_pressure(const struct group_details *details,
+                                        enum pressure_kind kind);
+
 /* --- parsers of the kernel's files --- */
 void details_parse_pressure(const char *text, struct pressure *out);
 /* Of version 2's io.stat. */

@@ -74,6 +74,7 @@ struct node_stats {
     uint64_t image_bytes;                       /* of imagefs used by images */
     char nodefs_device[40], imagefs_device[40]; /* "/dev/vda", or "" */
     int64_t tasks, tasks_max;
+    bool shows_windows; /* the summary has the window of each rate, for Skiff's metrics API */
     struct pod_stats *items;
     size_t count;
 };

@@ -30,26 +30,27 @@ static void set_pressure_line(cJSON *o, const char *name, const struct pressure_
 
 static void set_pressure(cJSON *o, const char *resource, const struct measured *m, enum pressure_kind kind)
 {
-    if (!m->details || !m->details->pressure[kind].known)
+    const struct pressure *pressure = details_pressure(m->details, kind);
+    if (!pressure)
         return;
     cJSON *e = json_ensure_object(o, resource);
     if (!json_get(e, "time"))
         set_time(e, "time", m->usage.time_us);
     e = json_ensure_object(e, "psi");
-    set_pressure_line(e, "full", &m->details->pressure[kind].full);
-    set_pressure_line(e, "some", &m->details->pressure[kind].some);
+    set_pressure_line(e, "full", &pressure->full);
+    set_pressure_line(e, "some", &pressure->some);
 }
 
-static void set_cpu_and_memory(cJSON *o, const struct measured *m)
+static void set_cpu_and_memory(cJSON *o, const struct node_stats *s, const struct measured *m)
 {
     const struct cgroup_usage *u = &m->usage;
     if (u->has_cpu) {
         cJSON *cpu = json_ensure_object(o, "cpu");
         set_time(cpu, "time", u->time_us);
-        if (m->has_rate) {
+        if (m->has_rate)
             set_number(cpu, "usageNanoCores", m->nanocores);
+        if (m->has_rate && s->shows_windows)
             set_number(cpu, "usageWindowMilliseconds", (uint64_t)m->window_ms);
-        }
         set_number(cpu, "usageCoreNanoSeconds", u->cpu_ns);
     }
     if (u->has_memory) {
@@ -90,11 +91,10 @@ static void set_network(cJSON *o, const struct net_interface *interfaces, size_t
         return;
     cJSON *network = json_ensure_object(o, "network");
     set_time(network, "time", now);
-    size_t main_one = 0;
+    json_set_str(network, "name", "");
     for (size_t i = 0; i < count; i++)
-        if (strcmp(interfaces[i].name, "eth0") == 0)
-            main_one = i;
-    set_interface(network, &interfaces[main_one]);
+        if (strcmp(interfaces[i].name, "eth0") == 0) /* Kubernetes knows no other default */
+            set_interface(network, &interfaces[i]);
     cJSON *list = json_ensure_array(network, "interfaces");
     for (size_t i = 0; i < count; i++) {
         cJSON *e = cJSON_CreateObject();
@@ -123,7 +123,7 @@ static void add_container(cJSON *list, const struct node_stats *s, const struct 
     cJSON *o = cJSON_CreateObject();
     json_set_str(o, "name", c->name);
     set_time(o, "startTime", c->started_at_us);
-    set_cpu_and_memory(o, &c->m);
+    set_cpu_and_memory(o, s, &c->m);
     if (!small) {
         if (c->has_rootfs)
             set_fs(o, "rootfs", &s->imagefs, c->rootfs_bytes, c->rootfs_inodes, now);
@@ -146,7 +146,7 @@ static void add_pod(cJSON *list, const struct node_stats *s, const struct pod_st
     cJSON *containers = json_ensure_array(o, "containers");
     for (size_t i = 0; i < p->container_count; i++)
         add_container(containers, s, &p->containers[i], small, now);
-    set_cpu_and_memory(o, &p->m);
+    set_cpu_and_memory(o, s, &p->m);
     if (!small) {
         set_network(o, p->interfaces, p->interface_count, now);
         uint64_t inodes = 0;
@@ -181,7 +181,7 @@ static void add_system(cJSON *list, const char *name, const struct node_stats *s
     cJSON *o = cJSON_CreateObject();
     json_set_str(o, "name", name);
     set_time(o, "startTime", s->boot_us);
-    set_cpu_and_memory(o, m);
+    set_cpu_and_memory(o, s, m);
     cJSON_AddItemToArray(list, o);
 }
 
@@ -195,7 +195,7 @@ void stats_write_summary(struct kubelet *k, const struct node_stats *s, bool sma
     add_system(system, "pods", s, &s->pods);
     add_system(system, "kubelet", s, &s->kubelet);
     set_time(node, "startTime", s->boot_us);
-    set_cpu_and_memory(node, &s->node);
+    set_cpu_and_memory(node, s, &s->node);
     if (!small) {
         set_network(node, s->interfaces, s->interface_count, now);
         set_fs(node, "fs", &s->nodefs, s->nodefs.used, s->nodefs.inodes_used, now);

@@ -36,6 +36,8 @@ check "a pod that works, writes and logs" kn wait pod/busy --for=condition=Ready
 
 pod() { admin /stats/summary | jq -en --arg ns "$NS" 'input | .pods[] | select(.podRef.namespace == $ns and .podRef.name == "busy") | '"$1"; }
 check "/stats/summary has it, with a rate in the limit's bounds" eventually 30 pod '.containers[] | select(.name == "spin") | .cpu.usageNanoCores > 50000000 and .cpu.usageNanoCores < 150000000'
+check_lacks "the summary has only Kubernetes' fields" usageWindowMilliseconds admin /stats/summary
+check_output "/run returns a long output whole" '^50000$' as "/run/$NS/busy/idle?cmd=seq+50000" -X POST --cert "$PKI/admin.crt" --key "$PKI/admin.key"
 check "its memory" pod '.memory.workingSetBytes > 0 and (.containers[] | select(.name == "spin") | .memory.availableBytes > 0)'
 check "its network" pod '.network.name == "eth0" and .network.rxBytes >= 0'
 check "what its container wrote" eventually 20 pod '.containers[] | select(.name == "spin") | .rootfs.usedBytes >= 5242880'
