@@ -20,7 +20,8 @@ struct credential_providers;
 
 struct kubelet {
     /* --- settled at start --- */
-    char *node_name, *node_ip, *root_dir;
+    char *node_name, *root_dir;
+    char *_Atomic node_ip; /* may change; see node/address_watch.h */
     struct kubelet_api api;
     struct cri cri;
     char *runtime_name; /* "containerd"; NULL: not asked yet */

@@ -41,6 +41,7 @@
 #include "kubelet/kubelet.h"
 #include "kubelet/metrics.h"
 #include "kubelet/node/address.h"
+#include "kubelet/node/address_watch.h"
 #include "kubelet/node/node.h"
 #include "kubelet/pod/device_health.h"
 #include "kubelet/pod/pod.h"
@@ -898,6 +899,7 @@ static bool run_kubelet(struct error **err)
     pool_run(k.pool, register_when_api_answers, &k);
     cri_events_start(runtime, strcmp(k.runtime_name, "containerd") == 0, container_changed, events_lost, &k);
     pool_run_after(k.pool, 10000, relist_again, &k);
+    node_address_watch(&k, flags.cloud.given_node_ip);
     stats_start(&k);
     eviction_start(&k);
     garbage_start(&k, &flags.garbage);
