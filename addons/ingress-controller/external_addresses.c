@@ -1,5 +1,6 @@
 /* Each name is looked up again and again, at the intervals of
- * nginx/external_names.lua. While DNS does not answer, the earlier addresses stay in use. */
+ * nginx/external_names.lua. While DNS does not answer, the earlier addresses stay in use. A
+ * round never waits for DNS: a new name has no addresses, and its answer starts another round. */
 #include "addons/ingress-controller/external_addresses.h"
 #include <netdb.h>
 #include <netinet/in.h>
