@@ -250,9 +250,8 @@ static bool add_env_from(const struct downward_source *downward, const cJSON *fr
     if (!ref)
         return true;
     cleanup_error struct error *failure = NULL;
-    cleanup_object struct kube_object *object = object_cache_get(
-        objects, secret ? "secrets" : "configmaps",
-        json_str_or(downward->pod, "metadata.namespace", ""), json_str_or(ref, "name", ""),
+    cleanup_object struct kube_object *object = object_cache_get_for_pod(
+        objects, secret ? "secrets" : "configmaps", downward->pod, json_str_or(ref, "name", ""),
         time_monotonic_ms() - began_ms + 1, &failure);
     if (!object) {
         if (failure && failure->code == 404 && json_bool(ref, "optional", false))
@@ -327,8 +326,8 @@ static bool value_from(const struct downward_source *downward, const cJSON *cont
     bool optional = json_bool(ref, "optional", false);
     cleanup_error struct error *failure = NULL;
     cleanup_object struct kube_object *object =
-        object_cache_get(objects, secret ? "secrets" : "configmaps", ns, name,
-                         time_monotonic_ms() - began_ms + 1, &failure);
+        object_cache_get_for_pod(objects, secret ? "secrets" : "configmaps", downward->pod, name,
+                                 time_monotonic_ms() - began_ms + 1, &failure);
     if (!object) {
         if (failure && failure->code == 404 && optional)
             return true;

@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/client/kube_client.h"
 #include "common/base/mem.h"
+#include "common/base/strmap.h"
 #include "common/base/timefmt.h"
 #include <pthread.h>
 #include <string.h>
@@ -51,6 +52,8 @@ struct cached {
     char *path;
     struct kube_object *object; /* NULL: it did not exist */
     int64_t fetched_ms, used_ms;
+    struct strmap
+        pods; /* UIDs; while there are any, the object is immutable and is not read again */
 };
 struct object_cache {
     const struct kubelet_api *api;
@@ -69,6 +72,7 @@ struct object_cache *object_cache_new(const struct kubelet_api *api)
 static void free_entry(struct cached *e)
 {
     kube_object_unref(e->object);
+    strmap_clear(&e->pods, NULL);
     free(e->path);
     free(e);
 }
@@ -102,6 +106,8 @@ static void put_cached(struct object_cache *c, const char *path, struct kube_obj
         e->next = c->entries;
         c->entries = e;
     }
+    if (e->pods.count)
+        return;
     kube_object_unref(e->object);
     e->object = kube_object_ref(object);
     e->fetched_ms = asked_ms;
@@ -131,7 +137,7 @@ struct kube_object *object_cache_get_path(struct object_cache *c, const char *pa
 {
     pthread_mutex_lock(&c->lock);
     struct cached *e = find_cached(c, path);
-    if (e && time_monotonic_ms() - e->fetched_ms < max_age_ms) {
+    if (e && (e->pods.count || time_monotonic_ms() - e->fetched_ms < max_age_ms)) {
         e->used_ms = time_monotonic_ms();
         struct kube_object *o = kube_object_ref(e->object);
         pthread_mutex_unlock(&c->lock);
@@ -163,13 +169,37 @@ struct kube_object *object_cache_get_path(struct object_cache *c, const char *pa
     return o;
 }
 
+struct kube_object *object_cache_get_for_pod(struct object_cache *c, const char *resource,
+                                             const cJSON *pod, const char *name, int64_t max_age_ms,
+                                             struct error **err)
+{
+    const char *ns = json_str_or(pod, "metadata.namespace", "");
+    struct kube_object *o = object_cache_get(c, resource, ns, name, max_age_ms, err);
+    if (!o || !json_bool(o->json, "immutable", false))
+        return o;
+    cleanup_free char *path = kube_path_new("v1", resource, ns, name, NULL);
+    pthread_mutex_lock(&c->lock);
+    put_cached(c, path, o, 0); /* so that it is read again when its last pod has gone */
+    strmap_add(&find_cached(c, path)->pods, json_str_or(pod, "metadata.uid", ""));
+    pthread_mutex_unlock(&c->lock);
+    return o;
+}
+
+void object_cache_forget_pod(struct object_cache *c, const char *uid)
+{
+    pthread_mutex_lock(&c->lock);
+    for (struct cached *e = c->entries; e; e = e->next)
+        strmap_remove(&e->pods, uid);
+    pthread_mutex_unlock(&c->lock);
+}
+
 void object_cache_expire(struct object_cache *c)
 {
     int64_t now = time_monotonic_ms();
     pthread_mutex_lock(&c->lock);
     for (struct cached **p = &c->entries; *p;) {
         struct cached *e = *p;
-        if (now - e->used_ms > UNUSED_MS) {
+        if (!e->pods.count && now - e->used_ms > UNUSED_MS) {
             *p = e->next;
             free_entry(e);
         } else {

@@ -38,5 +38,11 @@ struct kube_object *object_cache_get(struct object_cache *c, const char *resourc
 /* The same for any path and query. */
 struct kube_object *object_cache_get_path(struct object_cache *c, const char *path,
                                           int64_t max_age_ms, struct error **err);
+/* The same for a ConfigMap or Secret in the pod's namespace. As in Kubernetes, an immutable one is
+ * not read again, for any pod, until object_cache_forget_pod() was called for all that got it. */
+struct kube_object *object_cache_get_for_pod(struct object_cache *c, const char *resource,
+                                             const cJSON *pod, const char *name, int64_t max_age_ms,
+                                             struct error **err);
+void object_cache_forget_pod(struct object_cache *c, const char *uid);
 /* Forgets what nobody asked for in the last ten minutes. */
 void object_cache_expire(struct object_cache *c);

@@ -146,7 +146,7 @@ bool csi_volume_context(struct csi *c, const cJSON *pod, const cJSON *volume, co
     if (json_bool(about, "spec.podInfoOnMount", false))
         add_pod_info(*context, pod, !json_get(volume, VOLUME_PV));
     const cJSON *requests = json_path(about, "spec.tokenRequests");
-    if (!cJSON_GetArraySize(requests))
+    if (!cJSON_GetArraySize(requests) || json_bool(volume, VOLUME_BLOCK, false))
         return true;
     cleanup_free char *tokens = tokens_text(c, pod, requests, err);
     if (!tokens)

@@ -28,15 +28,16 @@ void csi_stop(struct csi *c); /* waits */
 
 /* Mounts a pod's volume. dir: ".../volumes/kubernetes.io~csi/<name>"; what containers see is
  * dir/mount. volume: as volume_resolve() gives it, or one that is inline in the pod.
- * republishes_now: a driver with requiresRepublish is called before its minute is over. */
+ * A driver with requiresRepublish is called each time. */
 bool csi_setup(struct csi *c, const char *dir, const cJSON *pod, const cJSON *volume,
-               bool republishes_now, struct error **err);
+               struct error **err);
 /* The mount or device that containers get, which the caller frees. Fails unless csi_setup() has
  * succeeded and the volume is still there. */
 char *csi_published_path(const char *dir, const cJSON *volume, struct error **err);
 /* Expands the file system of a mounted volume if its claim is waiting for that, and updates the
  * claim's status. max_age_ms: how old the claim and the PersistentVolume may be. The driver's
- * failure is an error only for a pod that is starting; otherwise it is an Event. */
+ * failure is an error only for a pod that is starting or a volume that is republished; otherwise it
+ * is an Event. */
 bool csi_expand(struct csi *c, const char *dir, const cJSON *pod, const cJSON *volume,
                 int64_t max_age_ms, bool is_starting, struct error **err);
 /* What the driver says of the volume that is mounted for dir. False without an error: it tells no
@@ -56,8 +57,11 @@ bool csi_volumes_in_use(struct csi *c, cJSON *names, struct error **err);
 
 /* --- between its parts --- */
 void csi_in_use_changed(struct csi *c);
-/* Where the driver publishes a volume (a pod's, or its record). The caller frees it. */
-char *csi_target_path(const char *dir, const cJSON *volume);
+/* Where the driver publishes the volume whose record is in `dir`. The caller frees it. */
+char *csi_target_path(const char *dir, const cJSON *record);
+/* The same for a block volume without a record. */
+char *csi_device_path(const char *root_dir, const char *volume_name, const char *pod_uid);
+bool csi_requires_republish(struct csi *c, const char *driver);
 bool csi_is_read_only(const cJSON *volume);
 /* csi_teardown() for one volume. */
 bool csi_unmount(struct csi *c, const char *dir, struct error **err);

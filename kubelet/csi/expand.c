@@ -175,7 +175,7 @@ static bool call_driver(struct expansion *e, struct error **err)
         csi_secrets(e->csi, json_path(e->volume, "csi.nodeExpandSecretRef"), "", err);
     if (!secrets || !report_start(e, err))
         return false;
-    cleanup_free char *target = csi_target_path(e->dir, e->volume);
+    cleanup_free char *target = csi_target_path(e->dir, e->record);
     cleanup_free char *staged = csi_staging_path(e->csi, e->record); /* even if nothing is staged */
     const struct csi_request request = {.driver = e->driver,
                                         .handle = csi_record_handle(e->record),
@@ -216,11 +216,12 @@ static bool expand(struct expansion *e, struct error **err)
     if (ok)
         report_to_both(e, "FileSystemResizeSuccessful", NULL);
     if (!ok && !error_is(failure, "FailedPrecondition")) {
-        if (e->is_starting)
+        bool is_mounting = e->is_starting || csi_requires_republish(e->csi, e->driver->name);
+        if (is_mounting)
             error_setf(err, "%s", error_message(failure));
         else
             send_event(e, e->pod, "VolumeResizeFailed", error_message(failure));
-        return !e->is_starting;
+        return !is_mounting;
     }
     json_set_str(e->record, ok ? CSI_RECORD_SIZE : REFUSED_SIZE, e->size);
     return csi_record_save(e->dir, e->record, CSI_DONE, err);

@@ -1,6 +1,7 @@
 /* Mounts a pod's CSI volume: waits for the attachment, stages it for the node, publishes it for the
  * pod and applies fsGroup. Only a call that returned success counts, whatever is mounted. A
  * restarted kubelet repeats the calls, which the specification makes idempotent. */
+#include <libgen.h>
 #include <string.h>
 #include "common/api/improvement.h"
 #include "common/base/mem.h"
@@ -13,7 +14,7 @@
 #include "kubelet/files/volume_lock.h"
 #include "kubelet/spec/spec.h"
 
-enum { REPUBLISH_MS = 55000 }; /* running pods are synced once a minute */
+enum { DRIVER_MAX_AGE_MS = 55000 }; /* running pods are synced at least once a minute */
 
 struct mounting {
     struct csi *csi;
@@ -25,11 +26,6 @@ struct mounting {
     const cJSON *csi_driver; /* NULL if the cluster has no CSIDriver for it */
     struct csi_request request;
 };
-
-char *csi_target_path(const char *dir, const cJSON *volume)
-{
-    return mem_printf("%s/%s", dir, json_bool(volume, VOLUME_BLOCK, false) ? "device" : "mount");
-}
 
 /* Makes a call so that its record is right at any moment. After a success, the caller saves the
  * record as done. */
@@ -51,6 +47,21 @@ static bool call_with_record(bool (*call)(const struct csi_request *, struct err
     return false;
 }
 
+/* A block volume's staging path has the name of its PersistentVolume, which may have been reused.
+ */
+static bool check_path_is_free(const struct mounting *m, struct error **err)
+{
+    cleanup_json cJSON *staged = csi_stage_records(m->csi, err);
+    const cJSON *other;
+    cJSON_ArrayForEach (other, staged)
+        if (same_text(json_str_or(other, CSI_RECORD_STAGING_PATH, ""), m->request.staging_path))
+            break;
+    if (other)
+        error_setf(err, "the volume %s is still staged at %s", csi_record_handle(other),
+                   m->request.staging_path);
+    return staged && !other;
+}
+
 static bool stage(const struct mounting *m, struct error **err)
 {
     cleanup_free char *dir = csi_stage_dir(m->csi, m->record);
@@ -58,7 +69,10 @@ static bool stage(const struct mounting *m, struct error **err)
     cleanup_json cJSON *found = NULL;
     cleanup_json cJSON *wanted = csi_record_new(request.driver->name, request.handle,
                                                 json_str_or(m->volume, VOLUME_PV, ""), false);
-    if (!csi_record_read(dir, wanted, &found, err))
+    const char *device_path = json_str(m->record, CSI_RECORD_STAGING_PATH);
+    json_set_str(wanted, CSI_RECORD_STAGING_PATH, device_path);
+    if (!csi_record_read(dir, wanted, &found, err) ||
+        (!found && device_path && !check_path_is_free(m, err)))
         return false;
     if (csi_record_is_confirmed(found) && csi_record_is_in_effect(found, request.staging_path))
         return true;
@@ -101,11 +115,17 @@ static bool publish(const struct mounting *m, int64_t fs_group, struct error **e
     struct csi_request request = m->request;
     request.volume_context = context;
     request.secrets = secrets;
+    cleanup_free char *target = mem_strdup(request.target_path);
+    if (!make_directories(dirname(target), 0750, err))
+        return false;
     if (m->is_repeat ? !csi_node_publish(&request, err)
                      : !call_with_record(csi_node_publish, &request, m->dir, m->record, err))
         return false;
     csi_record_note_mount(m->record, request.target_path);
-    if (!m->is_repeat && fs_group >= 0 && needs_fs_group(m) &&
+    /* A driver that republishes may have written new files. */
+    bool may_have_changed =
+        !m->is_repeat || json_bool(m->csi_driver, "spec.requiresRepublish", false);
+    if (may_have_changed && fs_group >= 0 && needs_fs_group(m) &&
         !volume_give_to_group(request.target_path, m->pod, fs_group, err))
         return false;
     const struct kubelet_api *api = csi_config(m->csi)->api;
@@ -114,7 +134,8 @@ static bool publish(const struct mounting *m, int64_t fs_group, struct error **e
         api->event(
             api->userdata, m->pod, NULL, "Warning", REASON_DIFFERS_FROM_KUBERNETES,
             "A volume is read-only because its PersistentVolume sets csi.readOnly. Kubernetes would publish it writable, unless the pod sets persistentVolumeClaim.readOnly.");
-    return csi_record_save(m->dir, m->record, CSI_DONE, err);
+    return (m->is_repeat && csi_record_is_confirmed(m->record)) ||
+           csi_record_save(m->dir, m->record, CSI_DONE, err);
 }
 
 /* A pod's author chooses the attributes of an inline volume, so the driver must agree to that. */
@@ -177,17 +198,20 @@ static bool mount_with_driver(struct mounting m, struct error **err)
     }
     int64_t fs_group = json_int(m.pod, "spec.securityContext.fsGroup", -1);
     cleanup_free char *group = mem_printf("%lld", (long long)fs_group);
+    /* Kubernetes names a block volume's staging path even to a driver that stages nothing. */
+    bool is_block = json_bool(m.volume, VOLUME_BLOCK, false),
+         is_staged = is_persistent && driver->stages;
     cleanup_free char *staging_path =
-        is_persistent && driver->stages ? csi_staging_path(m.csi, m.record) : NULL;
+        is_staged || is_block ? csi_staging_path(m.csi, m.record) : NULL;
     m.request.publish_context = attachment;
-    m.request.mount_group = fs_group >= 0 && driver->mount_group ? group : NULL;
+    m.request.mount_group = fs_group >= 0 && driver->mount_group && !is_block ? group : NULL;
     m.request.staging_path = staging_path;
-    return (!staging_path || stage(&m, err)) && check_lifecycle_mode(&m, err) &&
+    return (!is_staged || stage(&m, err)) && check_lifecycle_mode(&m, err) &&
            publish(&m, fs_group, err);
 }
 
 /* The record that a volume gets at its first mount. */
-static cJSON *describe(const cJSON *pod, const cJSON *volume)
+static cJSON *describe(const struct csi *c, const cJSON *pod, const cJSON *volume)
 {
     const char *driver = json_str_or(volume, "csi.driver", ""), *pv = json_str(volume, VOLUME_PV);
     if (!pv) {
@@ -199,7 +223,7 @@ static cJSON *describe(const cJSON *pod, const cJSON *volume)
     }
     cJSON *record = csi_record_new(driver, json_str_or(volume, "csi.volumeHandle", ""), pv, false);
     if (json_bool(volume, VOLUME_BLOCK, false))
-        json_set_bool(record, VOLUME_BLOCK, true);
+        csi_record_place_device(c, record, json_str_or(pod, "metadata.uid", ""));
     json_set_str(record, CSI_RECORD_SIZE, json_str_or(volume, VOLUME_CLAIM_SIZE, "0"));
     return record;
 }
@@ -228,26 +252,24 @@ static bool check_same_volume(struct csi *c, const char *dir, cJSON **record, co
     return csi_unmount(c, dir, err);
 }
 
-static bool is_republish_due(struct csi *c, const char *dir, const char *driver, bool is_now)
+bool csi_requires_republish(struct csi *c, const char *driver)
 {
     cleanup_object struct kube_object *about = NULL;
-    return (is_now || csi_record_age_ms(dir) >= REPUBLISH_MS) &&
-           csi_about_driver(c, driver, REPUBLISH_MS, &about, NULL) && about &&
+    return csi_about_driver(c, driver, DRIVER_MAX_AGE_MS, &about, NULL) && about &&
            json_bool(about->json, "spec.requiresRepublish", false);
 }
 
 bool csi_setup(struct csi *c, const char *dir, const cJSON *pod, const cJSON *volume,
-               bool republishes_now, struct error **err)
+               struct error **err)
 {
-    cleanup_json cJSON *record = NULL, *wanted = describe(pod, volume);
+    cleanup_json cJSON *record = NULL, *wanted = describe(c, pod, volume);
     if (!csi_record_read(dir, wanted, &record, err) ||
         (record && !check_same_volume(c, dir, &record, wanted, err)))
         return false;
     const char *driver_name = csi_record_driver(wanted);
-    cleanup_free char *target = csi_target_path(dir, volume);
+    cleanup_free char *target = csi_target_path(dir, record ? record : wanted);
     bool is_published = csi_record_is_in_effect(record, target);
-    if (is_published && csi_record_is_confirmed(record) &&
-        !is_republish_due(c, dir, driver_name, republishes_now))
+    if (is_published && csi_record_is_confirmed(record) && !csi_requires_republish(c, driver_name))
         return true;
 
     cleanup_error struct error *failure = NULL;
@@ -289,7 +311,7 @@ char *csi_published_path(const char *dir, const cJSON *volume, struct error **er
     cleanup_json cJSON *record = NULL;
     if (!csi_record_read(dir, NULL, &record, err))
         return NULL;
-    char *target = csi_target_path(dir, volume);
+    char *target = csi_target_path(dir, record);
     if (csi_record_is_in_effect(record, target) &&
         csi_record_is_inline(record) == !json_get(volume, VOLUME_PV))
         return target;

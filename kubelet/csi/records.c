@@ -3,7 +3,6 @@
  * so teardown and the Node's status.volumesInUse both work by listing them. */
 #include "kubelet/csi/records.h"
 #include <pthread.h>
-#include <sys/stat.h>
 #include "common/api/volumes.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -13,6 +12,7 @@
 #include "kubelet/csi/csi.h"
 #include "kubelet/files/mounts.h"
 #include "kubelet/files/volume_dirs.h"
+#include "kubelet/spec/spec.h"
 
 #define RECORD_FILE "%s/vol_data.json"
 #define STAGE_ROOT  "%s/plugins/kubernetes.io/csi"
@@ -68,14 +68,6 @@ bool csi_record_save(const char *dir, cJSON *record, enum csi_state state, struc
     json_set_str(record, "writtenBy", this_process());
     cleanup_free char *path = mem_printf(RECORD_FILE, dir);
     return volume_file_write(path, record, err);
-}
-
-int64_t csi_record_age_ms(const char *dir)
-{
-    cleanup_free char *path = mem_printf(RECORD_FILE, dir);
-    struct stat st;
-    int64_t age = stat(path, &st) == 0 ? time_now_micros() / 1000 - st.st_mtim.tv_sec * 1000 : -1;
-    return age < 0 ? INT64_MAX : age;
 }
 
 const char *csi_record_driver(const cJSON *record)
@@ -134,10 +126,37 @@ char *csi_stage_dir(const struct csi *c, const cJSON *record)
                       hash);
 }
 
+void csi_record_place_device(const struct csi *c, cJSON *record, const char *pod_uid)
+{
+    const char *root = csi_config(c)->root_dir, *name = json_str_or(record, "specVolID", "");
+    cleanup_free char *staging = mem_printf(STAGE_ROOT "/volumeDevices/staging/%s", root, name);
+    cleanup_free char *target = csi_device_path(root, name, pod_uid);
+    json_set_bool(record, VOLUME_BLOCK, true);
+    json_set_str(record, CSI_RECORD_STAGING_PATH, staging);
+    json_set_str(record, "targetPath", target);
+}
+
+char *csi_device_path(const char *root_dir, const char *volume_name, const char *pod_uid)
+{
+    return mem_printf(STAGE_ROOT "/volumeDevices/publish/%s/%s", root_dir, volume_name, pod_uid);
+}
+
+/* Earlier releases recorded no paths, and published a device in the pod's directory. */
+char *csi_target_path(const char *dir, const cJSON *record)
+{
+    if (json_str(record, "targetPath"))
+        return mem_strdup(json_str(record, "targetPath"));
+    return mem_printf("%s/%s", dir, json_bool(record, VOLUME_BLOCK, false) ? "device" : "mount");
+}
+
+/* A volume stays where it was staged, also by an earlier release, until it is unstaged. */
 char *csi_staging_path(const struct csi *c, const cJSON *record)
 {
     cleanup_free char *dir = csi_stage_dir(c, record);
-    return mem_printf("%s/globalmount", dir);
+    cleanup_json cJSON *staged = NULL;
+    csi_record_read(dir, NULL, &staged, NULL);
+    const char *path = json_str(staged ? staged : record, CSI_RECORD_STAGING_PATH);
+    return path ? mem_strdup(path) : mem_printf("%s/globalmount", dir);
 }
 
 /* --- all records --- */

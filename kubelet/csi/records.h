@@ -24,8 +24,6 @@ cJSON *csi_record_new(const char *driver, const char *handle, const char *name, 
 bool csi_record_read(const char *dir, const cJSON *expected, cJSON **record, struct error **err);
 /* Sets the state and writes the record. */
 bool csi_record_save(const char *dir, cJSON *record, enum csi_state state, struct error **err);
-/* For how long the record has not been written. A time in the future counts as long ago. */
-int64_t csi_record_age_ms(const char *dir);
 
 const char *csi_record_driver(const cJSON *record);
 const char *csi_record_handle(const cJSON *record);
@@ -40,7 +38,11 @@ bool csi_record_is_in_effect(const cJSON *record, const char *path);
 /* The volume's name in status.volumesInUse, which also names its lock. The caller frees it. */
 char *csi_record_unique_name(const cJSON *record);
 
-/* The directory of a staged volume's record, and the staging path in it. The caller frees them. */
+/* Makes a pod's new record that of a block volume, with the paths that Kubernetes gives it. */
+void csi_record_place_device(const struct csi *c, cJSON *record, const char *pod_uid);
+#define CSI_RECORD_STAGING_PATH "stagingPath" /* only a block volume has it */
+
+/* The directory of a staged volume's record, and the staging path. The caller frees them. */
 char *csi_stage_dir(const struct csi *c, const cJSON *record);
 char *csi_staging_path(const struct csi *c, const cJSON *record);
 

@@ -1,8 +1,10 @@
 /* Unpublishes a pod's CSI volumes, and unstages those that no pod uses. It needs only the records,
  * so it works for pods and volumes that the API no longer has. */
 #include <errno.h>
+#include <libgen.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/timefmt.h"
 #include "common/json/json.h"
 #include "common/linux/remove_tree.h"
 #include "kubelet/csi/records.h"
@@ -10,6 +12,7 @@
 #include "kubelet/files/mounts.h"
 #include "kubelet/files/volume_dirs.h"
 #include "kubelet/files/volume_lock.h"
+#include "kubelet/metrics.h"
 
 /* Has the driver undo the call that the record in `dir` is about, whose result is at `path`. */
 static bool call_driver(struct csi *c, bool (*undo)(const struct csi_request *, struct error **),
@@ -29,7 +32,11 @@ static bool call_driver(struct csi *c, bool (*undo)(const struct csi_request *, 
                                         .handle = csi_record_handle(record),
                                         .staging_path = path,
                                         .target_path = path};
+    int64_t began_us = time_monotonic_us();
     bool ok = driver && ((undo == csi_node_unstage && !driver->stages) || undo(&request, err));
+    cleanup_free char *plugin = mem_printf("kubernetes.io/csi:%s", csi_record_driver(record));
+    kubelet_metrics_volume(undo == csi_node_unstage ? "unmount_device" : "volume_unmount", plugin,
+                           ok, began_us);
     csi_driver_put(c, driver);
     return ok;
 }
@@ -91,6 +98,8 @@ bool csi_unmount(struct csi *c, const char *dir, struct error **err)
     if (!lock || !call_driver(c, csi_node_unpublish, dir, record, path, err) ||
         !remove_directory(dir, record, path, err))
         return false;
+    if (json_get(record, CSI_RECORD_STAGING_PATH))
+        rmdir(dirname(path)); /* unless another pod has the device */
     if (!csi_record_is_inline(record))
         try_to_unstage(c, record); /* as in Kubernetes, a failure does not hold the pod back */
     csi_in_use_changed(c);

@@ -1,5 +1,7 @@
 /* CSI volumes, inline or persistent. The calls to their drivers are in kubelet/csi/. */
 #include <errno.h>
+#include <string.h>
+#include <sys/mount.h>
 #include <unistd.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -16,7 +18,7 @@ static bool setup_csi(const struct pod_volume *v, struct error **err)
         error_setf(err, "the volume's source is not supported by this node");
         return false;
     }
-    return csi_setup(csi, v->dir, v->pod, v->resolved, v->is_refreshed_now, err) &&
+    return csi_setup(csi, v->dir, v->pod, v->resolved, err) &&
            csi_expand(csi, v->dir, v->pod, v->resolved, v->max_age_ms, v->is_starting, err);
 }
 
@@ -55,6 +57,10 @@ static bool remove_mount_points(const struct volume_node *n, const char *pod_uid
         return false;
     const cJSON *dir;
     cJSON_ArrayForEach (dir, dirs) {
+        cleanup_free char *device =
+            csi_device_path(n->root_dir, strrchr(dir->valuestring, '/') + 1, pod_uid);
+        umount2(device, MNT_DETACH | UMOUNT_NOFOLLOW); /* only a block volume has it */
+        unlink(device);
         cleanup_free char *path = csi_target_path(dir->valuestring, NULL);
         if (rmdir(path) != 0 && errno != ENOENT && errno != ENOTDIR) {
             error_set_errno(err, errno, "remove %s", path);

@@ -152,7 +152,7 @@ static bool check_source(const struct pod_volume *v, const char *path, struct st
 
 /* Until the pod's sandbox runs, every step is repeated: a mount does not prove those after it. The
  * directory v->dir marks the pod as a user, also of a volume with volumeMode Block. */
-static bool setup_local(const struct pod_volume *v, struct error **err)
+static bool mount_local(const struct pod_volume *v, struct error **err)
 {
     const char *path = json_str_or(v->resolved, "local.path", "");
     if (!v->is_starting && is_mounted_from(path, v->dir))
@@ -180,6 +180,14 @@ static bool setup_local(const struct pod_volume *v, struct error **err)
                                   : is_mounted_from(path, v->dir) ||
                                         local_device_mount(v, path, others.is_mounted, err);
     return ok && set_fs_group(v, v->dir, others.is_mounted, err);
+}
+
+static bool setup_local(const struct pod_volume *v, struct error **err)
+{
+    if (!mount_local(v, err))
+        return false;
+    local_device_expand(v);
+    return true;
 }
 
 /* Without the mount, a container would write to the pod's directory, which is deleted with it. */

@@ -23,5 +23,11 @@ bool local_volume_find_users(const struct volume_node *n, const char *name, cons
 bool local_device_mount(const struct pod_volume *v, const char *path, bool is_mounted_elsewhere,
                         struct error **err);
 
+/* If the mounted volume is a block device, grows its file system after the device and the
+ * PersistentVolume have grown (local_expand.c). The result is an Event. */
+void local_device_expand(const struct pod_volume *v);
+/* Grows the file system on `path`, which is mounted at v->dir, to the size of the device. */
+bool local_device_grow(const struct pod_volume *v, const char *path, struct error **err);
+
 /* Creates the directory of a new local-path volume. Fails if one that has existed is missing. */
 bool local_path_create(const struct pod_volume *v, const char *path, struct error **err);

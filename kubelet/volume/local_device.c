@@ -101,3 +101,16 @@ bool local_device_mount(const struct pod_volume *v, const char *path, bool is_mo
         buf_adds(&list, ",ro");
     return run(ARGV("mount", "-t", type, "-o", list.data, path, v->dir), &output, err) == 0;
 }
+
+bool local_device_grow(const struct pod_volume *v, const char *path, struct error **err)
+{
+    const char *type = json_str_or(v->resolved, "local.fsType", "");
+    cleanup_buf struct buf output = {0};
+    if (!*type || strncmp(type, "ext", 3) == 0)
+        return run(ARGV("resize2fs", path), &output, err) == 0;
+    if (strcmp(type, "xfs") == 0)
+        return run(ARGV("xfs_growfs", "-d", v->dir), &output, err) == 0;
+    if (strcmp(type, "btrfs") == 0)
+        return run(ARGV("btrfs", "filesystem", "resize", "max", v->dir), &output, err) == 0;
+    return true;
+}

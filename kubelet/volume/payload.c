@@ -33,24 +33,14 @@ static bool add_entry(const cJSON *entry, bool is_base64, const char *path, unsi
     return payload_add(out, path, buf_str(&b), b.len, mode, err);
 }
 
-/* A running pod does not read an immutable object again, so it does not notice that it was deleted. */
-static struct kube_object *get_object(const struct pod_volume *v, const char *resource, const char *name, struct error **err)
-{
-    const char *ns = json_str_or(v->pod, "metadata.namespace", "");
-    struct kube_object *known = v->is_starting ? NULL : object_cache_get(v->node->objects, resource, ns, name, INT64_MAX, NULL);
-    if (known && json_bool(known->json, "immutable", false))
-        return known;
-    kube_object_unref(known);
-    return object_cache_get(v->node->objects, resource, ns, name, v->max_age_ms, err);
-}
-
 static bool add_object(const struct pod_volume *v, const cJSON *source, bool secret, const char *name_field,
                        unsigned default_mode, struct payload *out, struct error **err)
 {
     bool optional = json_bool(source, "optional", false);
     cleanup_error struct error *failure = NULL;
     cleanup_object struct kube_object *object =
-        get_object(v, secret ? "secrets" : "configmaps", json_str_or(source, name_field, ""), &failure);
+        object_cache_get_for_pod(v->node->objects, secret ? "secrets" : "configmaps", v->pod,
+                                 json_str_or(source, name_field, ""), v->max_age_ms, &failure);
     if (!object) {
         if (failure && failure->code == 404 && optional)
             return true;

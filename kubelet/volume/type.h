@@ -22,9 +22,8 @@ struct pod_volume {
     const char *dir;       /* from volume_directory() */
     /* These are set only for `setup`. */
     const struct downward_source *downward;
-    int64_t max_age_ms;    /* how old a cached API object may be */
-    bool is_starting;      /* the pod has no running sandbox */
-    bool is_refreshed_now; /* VOLUMES_REFRESH_NOW */
+    int64_t max_age_ms; /* how old a cached API object may be */
+    bool is_starting;   /* the pod has no running sandbox */
 };
 
 struct volume_usage {

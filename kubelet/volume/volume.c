@@ -13,6 +13,7 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "kubelet/files/mounts.h"
+#include "kubelet/files/volume_dirs.h"
 #include "common/linux/remove_tree.h"
 #include "common/linux/nfs_unmount.h"
 #include "kubelet/metrics.h"
@@ -130,8 +131,7 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
         int64_t began_us = time_monotonic_us();
         cleanup_error struct error *failure = NULL;
         bool ok = false, is_device = false;
-        struct pod_volume subject = {.node = n, .pod = pod, .declared = v, .downward = downward, .is_starting = !max_age_ms,
-                                     .is_refreshed_now = max_age_ms == VOLUMES_REFRESH_NOW};
+        struct pod_volume subject = {.node = n, .pod = pod, .declared = v, .downward = downward, .is_starting = !max_age_ms};
         cleanup_json cJSON *volume = volume_resolve_for_setup(&subject, &failure);
         const struct volume_type *type = volume_type_of(volume);
         if (volume && !type->setup) {
@@ -303,9 +303,38 @@ static void unmount_below(const char *path)
     free(found);
 }
 
+/* The volumes of a pod are removed together, so each gets the time of all. A type with a driver
+ * reports its own. */
+static void count_unmounts(const cJSON *removed, bool ok, int64_t began_us)
+{
+    const cJSON *plugin;
+    cJSON_ArrayForEach (plugin, removed)
+        kubelet_metrics_volume("volume_unmount", plugin->valuestring, ok, began_us);
+}
+
+/* The label of each volume that has a directory. The caller frees the list. */
+static cJSON *list_plugins(const char *pod_dir)
+{
+    cJSON *labels = cJSON_CreateArray();
+    for (size_t i = 0; volume_types[i]; i++) {
+        const struct volume_type *type = volume_types[i];
+        if (!type->plugin || type->driver_field)
+            continue;
+        cleanup_json cJSON *dirs = cJSON_CreateArray();
+        cleanup_free char *parent = mem_printf("%s/volumes/%s", pod_dir, type->plugin);
+        cleanup_free char *label = mem_printf("kubernetes.io/%s", strchr(type->plugin, '~') + 1);
+        volume_dirs_list(parent, dirs, NULL);
+        for (const cJSON *dir = dirs->child; dir; dir = dir->next)
+            json_append_str(labels, label);
+    }
+    return labels;
+}
+
 bool volumes_teardown(const struct volume_node *n, const char *uid, struct error **err)
 {
     pod_certificates_forget(uid);
+    if (n->objects)
+        object_cache_forget_pod(n->objects, uid);
     cleanup_free char *dir = volumes_pod_dir(n, uid);
     if (access(dir, F_OK) != 0 && errno == ENOENT)
         return true;
@@ -314,11 +343,15 @@ bool volumes_teardown(const struct volume_node *n, const char *uid, struct error
     for (size_t i = 0; volume_types[i]; i++)
         if (volume_types[i]->before_unmount && !volume_types[i]->before_unmount(n, uid, err))
             return false;
+    int64_t began_us = time_monotonic_us();
+    cleanup_json cJSON *plugins = list_plugins(dir);
     unmount_below(dir);
-    for (size_t i = 0; volume_types[i]; i++)
-        if (volume_types[i]->after_unmount && !volume_types[i]->after_unmount(n, uid, err))
-            return false;
-    return remove_tree(dir, err);
+    bool ok = true;
+    for (size_t i = 0; ok && volume_types[i]; i++)
+        ok = !volume_types[i]->after_unmount || volume_types[i]->after_unmount(n, uid, err);
+    ok = ok && remove_tree(dir, err);
+    count_unmounts(plugins, ok, began_us);
+    return ok;
 }
 
 /* --- the whole node --- */

@@ -29,7 +29,7 @@ struct volume_node {
  * if the pod only waits for an attachment. */
 bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward,
                     int64_t max_age_ms, struct error **err);
-/* A max_age_ms for a running pod that also republishes CSI volumes, if their drivers require it. */
+/* A max_age_ms for a running pod whose volumes must show what the API has now. */
 enum { VOLUMES_REFRESH_NOW = 1 };
 /* Calls count for each volume that a container uses. present: its directory exists. */
 void volumes_count(const struct volume_node *n, const cJSON *pod,

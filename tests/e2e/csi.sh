@@ -176,6 +176,9 @@ spec:
 YAML
 check "its pod runs" ready block
 check_output "the driver was asked for a device" '^true$' on worker-1 sh -c "jq -r 'select(.method==\"NodePublishVolume\" and .volumeId==\"vol-block\") | .volumeCapability | has(\"block\")' $LOG | tail -n 1"
+DEVICES=/var/lib/kubelet/plugins/kubernetes.io/csi/volumeDevices
+check_output "at Kubernetes' paths" "^$DEVICES/staging/e2e-csi-block $DEVICES/publish/e2e-csi-block/$(kn get pod block -o jsonpath='{.metadata.uid}')\$" \
+    on worker-1 jq -r 'select(.method == "NodePublishVolume" and .volumeId == "vol-block") | "\(.stagingTargetPath) \(.targetPath)"' $LOG
 check "the container has it" kn exec block -- test -b /dev/xvda -o -c /dev/xvda
 check "the pod's directory links to it" on worker-1 test -e "/var/lib/kubelet/pods/$(kn get pod block -o jsonpath='{.metadata.uid}')/volumeDevices/kubernetes.io~csi/e2e-csi-block"
 check "the container may write" kn exec block -- sh -c 'echo skiff-block | dd of=/dev/xvda conv=fsync 2>/dev/null'
@@ -190,7 +193,9 @@ on worker-1 pkill -9 -x kubelet
 check "the kubelet is killed and back" eventually 15 component_restarted worker-1 kubelet "$old"
 check "its pod goes" eventually 30 kn delete pod block --ignore-not-found
 check_output "it is unpublished and unstaged" '^[1-9]' eventually_output 20 '[1-9]' calls NodeUnstageVolume vol-block
-check_lacks "no device is left" 'vol-block|kubernetes.io~csi/e2e-csi-block' mounts
+check_lacks "no device is left" 'vol-block|kubernetes.io~csi/e2e-csi-block|volumeDevices' mounts
+check_lacks "nor any of its directories" e2e-csi-block on worker-1 find $DEVICES
+comes_to "the unmount is counted" "^storage_operation_duration_seconds_count.*volume_unmount.*csi:$DRIVER" k get --raw /api/v1/nodes/worker-1/proxy/metrics
 
 pod inline "[{name: v, csi: {driver: $DRIVER, fsType: ext4, volumeAttributes: {content: hello}}}]" 'securityContext: {fsGroup: 77}' >/dev/null
 check "a volume that is inline in its pod" ready inline
@@ -208,13 +213,11 @@ told() { on worker-1 sh -c "jq -r 'select(.method==\"NodePublishVolume\" and .vo
 claims() { told | head -n 1 | jq -r '.vault.token | split(".")[1] | gsub("-"; "+") | gsub("_"; "/") | @base64d'; }
 check_output "the driver has a token of the pod's account for its audience" "\"aud\":\[\"vault\"\].*system:serviceaccount:$NS:default" claims
 check_output "and knows when it ends" '^20' sh -c "date -d \"\$1\" +%Y" _ "$(told | head -n 1 | jq -r .vault.expirationTimestamp)"
-check_equal "it was told once" 1 "$(told | wc -l)"
 content=$(kn exec token -- cat /data/content)
-# Its turn comes a minute after it was told last: the record's time.
-on worker-1 sh -c "touch -d '1 hour ago' /var/lib/kubelet/pods/$(kn get pod token -o jsonpath='{.metadata.uid}')/volumes/kubernetes.io~csi/v/vol_data.json"
-kn annotate pod token look=again >/dev/null
-told_twice() { [ "$(told | wc -l)" -eq 2 ]; }
-check "a while later it is told again" eventually 15 told_twice
+kn exec token -- chgrp 0 /data/content
+kn patch pod token --type=json -p '[{"op": "add", "path": "/spec/activeDeadlineSeconds", "value": 9999}]' >/dev/null
+comes_to "the pod's next sync publishes it again, with its fsGroup" '^77$' kn exec token -- stat -c %g /data/content
+check "the driver has been told again" test "$(told | wc -l)" -ge 2
 check_equal "under the pod, which has its volume all the time" "$content" "$(kn exec token -- cat /data/content)"
 k patch csidriver $DRIVER --type=merge -p '{"spec":{"requiresRepublish":false,"serviceAccountTokenInSecrets":true,"fsGroupPolicy":"None"}}' >/dev/null
 kn delete pod token >/dev/null

@@ -101,6 +101,15 @@ comes_to "so is a blank one that is read-only" 'FailedMount .*cannot mount unfor
 check_equal "neither was written to" "$before" "$(sums)"
 check "a later pod runs" pods_ready again
 check "and finds the data" kn exec again -- test -e /data/kept
+on worker-1 sh -ec "truncate -s 64M $DATA/blank.img; losetup -c ${devices[0]}"
+k patch pv "$(kn get pvc blank -o jsonpath='{.spec.volumeName}')" -p '{"spec": {"capacity": {"storage": "2Gi"}}}' >/dev/null
+kn annotate pod again sync=now >/dev/null
+if on worker-1 setpriv --dump --dump | grep -q '^Capability bounding set:.*sys_resource'; then
+    comes_to "the file system grows with its device and volume" FileSystemResizeSuccessful pod_events again
+    check_output "under the running pod" ' [56][0-9]{4} .* /data$' kn exec again -- df -k /data
+else
+    comes_to "without CAP_SYS_RESOURCE, the pod is told why ext4 cannot grow" 'resize2fs: Permission denied' pod_events again
+fi
 
 echo "-- local-path directories"
 on worker-1 sh -c "mkdir -p $VOLUMES/pvc-e2e-foreign && chmod 755 $VOLUMES"

@@ -1,11 +1,14 @@
-/* The end of a pod whose CSI volume has lost its record, so that no driver can be asked. */
+/* The end of a pod whose CSI volume has lost its record, so that no driver can be asked, and the
+ * paths at which volumes are released. */
 #include <sched.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <unistd.h>
 #include "common/base/mem.h"
+#include "common/json/json.h"
 #include "common/linux/remove_tree.h"
 #include "kubelet/csi/csi.h"
+#include "kubelet/csi/records.h"
 #include "kubelet/volume/volume.h"
 #include "tests/unit/suite.h"
 
@@ -48,12 +51,42 @@ START_TEST(the_volume_is_unmounted_and_no_file_at_its_path_is_deleted)
 }
 END_TEST
 
+#define DEVICES "./plugins/kubernetes.io/csi/volumeDevices"
+
+static void assert_path(char *path, const char *wanted)
+{
+    ck_assert_str_eq(path, wanted);
+    free(path);
+}
+
+START_TEST(a_block_volume_keeps_the_paths_that_an_earlier_release_gave_it)
+{
+    char root[] = "/tmp/skiff-csi-XXXXXX";
+    ck_assert(mkdtemp(root) && chdir(root) == 0);
+    static struct csi *csi;
+    csi = csi_new(&(struct csi_options){.root_dir = ".", .node_name = "n"});
+    cleanup_json cJSON *staged = csi_record_new("d", "h", "pv", false), *old = json_dup(staged),
+                       *fresh = json_dup(staged);
+    json_set_bool(old, "block", true);
+    csi_record_place_device(csi, fresh, "u");
+    assert_path(csi_target_path(VOLUME, old), VOLUME "/device");
+    assert_path(csi_target_path(VOLUME, fresh), DEVICES "/publish/pv/u");
+    assert_path(csi_staging_path(csi, fresh), DEVICES "/staging/pv");
+    cleanup_free char *dir = csi_stage_dir(csi, old), *former = mem_printf("%s/globalmount", dir);
+    ck_assert(csi_record_save(dir, staged, CSI_DONE, NULL));
+    assert_path(csi_staging_path(csi, old), former);
+    assert_path(csi_staging_path(csi, fresh), former);
+    ck_assert(remove_tree(root, NULL));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("CSI teardown");
     TCase *t = tcase_create("CSI teardown");
     tcase_add_loop_test(t, the_volume_is_unmounted_and_no_file_at_its_path_is_deleted, 0,
                         COMBINATIONS);
+    tcase_add_test(t, a_block_volume_keeps_the_paths_that_an_earlier_release_gave_it);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

@@ -160,6 +160,9 @@ static cJSON *api_request(void *userdata, const char *method, const char *path, 
     if (strcmp(path, "/api/v1/namespaces/ns/configmaps/cm") == 0)
         return parse(*color == 'r' ? "{\"metadata\":{\"name\":\"cm\"},\"data\":{\"color\":\"red\",\"k\":\"v\"},\"binaryData\":{\"b\":\"AAE=\"}}"
                                    : "{\"metadata\":{\"name\":\"cm\"},\"data\":{\"color\":\"blue\"}}");
+    if (strcmp(path, "/api/v1/namespaces/ns/configmaps/fixed") == 0)
+        return parse(*color == 'r' ? "{\"metadata\":{\"name\":\"fixed\"},\"immutable\":true,\"data\":{\"color\":\"red\"}}"
+                                   : "{\"metadata\":{\"name\":\"fixed\"},\"immutable\":true,\"data\":{\"color\":\"blue\"}}");
     if (strcmp(path, "/api/v1/namespaces/ns/secrets/s") == 0)
         return parse("{\"metadata\":{\"name\":\"s\"},\"data\":{\"password\":\"aHVudGVyMg==\"}}");
     if (*color == 'r' && strstr(path, "/v1beta1/clustertrustbundles?"))
@@ -199,6 +202,31 @@ START_TEST(trust_bundles_of_older_servers)
     color = 'b';
     ck_assert(!payload_of_projected(&v, &files, &err));
     ck_assert_str_eq(err->message, "the API server does not serve ClusterTrustBundles");
+    object_cache_free(n.objects);
+}
+END_TEST
+
+static void expect_color(const struct volume_node *n, const char *uid, const char *color)
+{
+    cleanup_json cJSON *pod = parse(pod_text), *volume = parse("{\"configMap\":{\"name\":\"fixed\"}}");
+    json_set_str(pod, "metadata.uid", uid);
+    cleanup_payload struct payload files = {0};
+    ck_assert(payload_of_config_map(&(struct pod_volume){.node = n, .pod = pod, .resolved = volume, .is_starting = true}, &files, NULL));
+    ck_assert_str_eq(files.items[0].data, color);
+}
+
+START_TEST(an_immutable_config_map_is_read_again_only_after_its_last_pod)
+{
+    char color = 'r';
+    struct kubelet_api api = {api_request, NULL, &color};
+    struct volume_node n = {.root_dir = "/nonexistent", .api = &api, .objects = object_cache_new(&api)};
+    expect_color(&n, "first", "red");
+    color = 'b';
+    expect_color(&n, "second", "red");
+    ck_assert(volumes_teardown(&n, "first", NULL));
+    expect_color(&n, "second", "red");
+    ck_assert(volumes_teardown(&n, "second", NULL));
+    expect_color(&n, "third", "blue");
     object_cache_free(n.objects);
 }
 END_TEST
@@ -517,6 +545,7 @@ int main(void)
     tcase_add_test(t, payload_paths);
     tcase_add_test(t, volumes);
     tcase_add_test(t, trust_bundles_of_older_servers);
+    tcase_add_test(t, an_immutable_config_map_is_read_again_only_after_its_last_pod);
     tcase_add_test(t, volumes_in_memory);
     tcase_add_test(t, nested_mounts_get_their_places);
     tcase_add_test(t, huge_pages);
