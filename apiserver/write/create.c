@@ -81,6 +81,16 @@ static struct stored *store_in_namespace(struct write *w, struct admission_reque
     }
 }
 
+static void refuse_name(const struct write *w, const cJSON *object, struct error **err)
+{
+    api_error_already_exists(err, w->r, json_str_or(object, "metadata.name", ""));
+    if (!*json_str_or(object, "metadata.generateName", ""))
+        return;
+    cleanup_free char *message = (*err)->message;
+    (*err)->message =
+        mem_printf("%s, the server was not able to generate a unique name for the object", message);
+}
+
 static bool check_name_is_free(const struct write *w, const cJSON *object, struct error **err)
 {
     const char *name = json_str_or(object, "metadata.name", "");
@@ -88,7 +98,7 @@ static bool check_name_is_free(const struct write *w, const cJSON *object, struc
     if (!s)
         return true;
     cleanup_json cJSON *existing = json_parse(s->json, s->len, NULL);
-    api_error_already_exists(err, w->r, name);
+    refuse_name(w, object, err);
     if (meta_deleting(existing))
         error_wrap(err, "object is being deleted");
     return false;
@@ -191,7 +201,7 @@ enum create_result write_try_create(struct write *w, cJSON *object, struct error
     if (error_is(*err, "AlreadyExists")) {
         error_cleanup(err);
         if (check_name_is_free(w, object, err)) /* it has gone since */
-            api_error_already_exists(err, w->r, json_str_or(object, "metadata.name", ""));
+            refuse_name(w, object, err);
     }
     return (*err)->code >= 500 ? CREATE_FAILED : CREATE_REFUSED;
 }

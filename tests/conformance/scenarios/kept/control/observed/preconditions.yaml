@@ -55,7 +55,11 @@ steps:
   "Step": {"result.code": 200, "result.is": "ConfigMapList", "result.message": null}
   "Watch/ConfigMap/a": {"events": "MODIFIED deleting=0 example.com/hold"}
 - step: 9
+  "Admission/1": {"request": "mutating DELETE configmaps v1.ConfigMap named"}
+  "Admission/2": {"request": "validating DELETE configmaps v1.ConfigMap named"}
+  "Step": {"result.deleting": "<time>", "result.finalizers.0": "example.com/hold", "result.is": "ConfigMap"}
+  "Watch/ConfigMap/a": null
+- step: 10
   "Admission/1": {"object.metadata has": "name namespace", "object.operator owns": "", "old": null, "options": "{\"kind\": \"CreateOptions\"}", "request": "mutating CREATE configmaps v1.ConfigMap named"}
   "Admission/2": {"object.metadata has": "name namespace uid creationTimestamp", "options": "{\"kind\": \"CreateOptions\"}", "request": "validating CREATE configmaps v1.ConfigMap named"}
-  "Step": {"result.code": 409, "result.is": null, "result.message": "object is being deleted: configmaps \"a\" already exists", "result.reason": "AlreadyExists"}
-  "Watch/ConfigMap/a": null
+  "Step": {"result.code": 409, "result.deleting": null, "result.finalizers.0": null, "result.is": null, "result.message": "object is being deleted: configmaps \"a\" already exists", "result.reason": "AlreadyExists"}
