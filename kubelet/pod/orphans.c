@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/json/json.h"
+#include "kubelet/dra/claims.h"
 
 enum { STATIC_GRACE_SECONDS_MAX = 30, FORCED_GRACE_SECONDS = 2, RETRY_MS = 1000 };
 
@@ -56,6 +57,15 @@ static bool remove_from_runtime(struct kubelet *k, const char *uid, struct error
     return ok;
 }
 
+/* Its successor may be waiting for the volumes on another node. pods_collect_garbage() tries again
+ * after a failure. */
+static void release_volumes(struct kubelet *k, const char *uid)
+{
+    cleanup_pod struct pod *known = pods_find_uid(k, uid);
+    if (!known && !is_static_uid(uid) && dra_unprepare_pod(k->claims, uid, NULL))
+        volumes_teardown(&k->volumes, uid, NULL);
+}
+
 static void end_orphan(void *arg)
 {
     cleanup_free struct orphan *orphan = arg;
@@ -63,11 +73,13 @@ static void end_orphan(void *arg)
     cleanup_pod struct pod *successor = orphan->successor;
     cleanup_pod struct pod *known = pods_find_uid(orphan->kubelet, uid); /* it may have arrived */
     cleanup_error struct error *err = NULL;
-    if (!known && remove_from_runtime(orphan->kubelet, uid, &err))
+    if (!known && remove_from_runtime(orphan->kubelet, uid, &err)) {
         log_info("Removed a pod that is not in the API any more", "uid", uid);
-    else if (err)
+        release_volumes(orphan->kubelet, uid);
+    } else if (err) {
         log_warn("Could not remove a pod that is not in the API any more", "uid", uid, "err",
                  error_message(err));
+    }
     if (successor)
         pod_wake_after(successor, RETRY_MS);
 }

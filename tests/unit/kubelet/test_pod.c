@@ -71,7 +71,7 @@ static cJSON *request(void *userdata, const char *method, const char *path, cons
         error_set(err, 404, "NotFound", "not found");
     } else if (strcmp(method, "PATCH") == 0) {
         patches++;
-        ck_assert_str_eq(json_str(body, "metadata.uid"), "u1");
+        ck_assert_str_eq(json_str(body, "metadata.uid"), json_str(stored, "metadata.uid"));
         merge(stored, body);
         char text[32];
         snprintf(text, sizeof(text), "%d", ++version);
@@ -1216,6 +1216,22 @@ START_TEST(orphans_are_ended)
 }
 END_TEST
 
+START_TEST(an_orphan_loses_its_volumes_with_its_containers)
+{
+    stored = parse("{\"metadata\":{\"name\":\"web\",\"namespace\":\"default\",\"uid\":\"u-1\",\"resourceVersion\":\"1\"},"
+                   "\"spec\":" SIMPLE "}");
+    tell(INFORMER_ADDED);
+    wait_state("status.containerStatuses", "state.running");
+    restart_kubelet();
+    cleanup_free char *dir = volumes_pod_dir(&k.volumes, "u-1");
+    ck_assert_int_eq(access(dir, F_OK), 0);
+    pods_relist(&k, true);
+    for (int i = 0; i < LOOKS && access(dir, F_OK) == 0; i++)
+        usleep(1000);
+    ck_assert_int_ne(access(dir, F_OK), 0);
+}
+END_TEST
+
 int main(void)
 {
     if (getuid() != 0) {
@@ -1272,6 +1288,7 @@ int main(void)
     tcase_add_test(t, runs_out_of_time);
     tcase_add_test(t, ends_while_it_is_started);
     tcase_add_test(t, orphans_are_ended);
+    tcase_add_test(t, an_orphan_loses_its_volumes_with_its_containers);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
