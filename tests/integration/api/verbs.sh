@@ -58,6 +58,7 @@ check_output "force is for apply alone" 'force: Forbidden: may not be specified 
 check_output "a manager's name is printable" 'fieldManager: Invalid value: .*invalid character U\+0007 \(at position 1\)' c PATCH "$N/c1?fieldManager=a%07" -H "$MERGE" -d '{}'
 check_output "and short" 'fieldManager: Too long: may not be more than 128 bytes' c PATCH "$N/c1?fieldManager=$(printf 'a%.0s' {1..129})" -H "$MERGE" -d '{}'
 answers "what is created has no version yet" '"\(.code) \(.reason) \(.message)"' '500 null resourceVersion should not be set on objects to be created' POST $N -H "$JSON" -d '{"metadata":{"name":"x","resourceVersion":"5"}}'
+answers "an invalid object is refused as such, whatever its version" .code 422 POST $N -H "$JSON" -d '{"metadata":{"name":"X","resourceVersion":"5"}}'
 for path in /apis/coordination.k8s.io/v1/namespaces/default/leases /apis/policy/v1/namespaces/default/poddisruptionbudgets /apis/node.k8s.io/v1/runtimeclasses; do
     c POST $path -H "$JSON" -d '{"metadata":{"name":"x"},"handler":"runc","spec":{}}' >/dev/null
     check_output "${path##*/} are never overwritten blindly" 'metadata.resourceVersion: Invalid value: 0x0: must be specified for an update' c PUT $path/x -H "$JSON" -d '{"metadata":{"name":"x"},"handler":"runc","spec":{}}'
