@@ -399,7 +399,8 @@ static bool bring_up(struct pod *p, const struct kube_object *o, const struct po
     if (c && c->state == CONTAINER_RUNNING) {
         check_running(p, o, s, want, c);
         expire_settling_period(p, s);
-        if (want->kind != CONTAINER_EPHEMERAL && !s->stopping && !pod_actuate(p, o, s, want->spec, c))
+        /* One that is being stopped keeps its old size until it has exited. */
+        if (want->kind != CONTAINER_EPHEMERAL && (s->stopping || !pod_actuate(p, o, s, want->spec, c)))
             *resized = false;
         pthread_mutex_lock(&p->lock);
         bool up = want->kind == CONTAINER_SIDECAR ? s->started && !s->post_start_running : want->kind >= CONTAINER_MAIN;

@@ -110,9 +110,16 @@ check_output "the running process has a new limit" '^20000' eventually_output 10
 check "the status says so" eventually 10 field_becomes sized '{.status.containerStatuses[0].resources.limits.cpu} {.status.containerStatuses[0].allocatedResources.cpu}' "200m 70m"
 check_equal "no restart" 0 "$(field sized '{.status.containerStatuses[0].restartCount}')"
 check_output "events" 'ResizeCompleted' eventually_output 5 ResizeCompleted kn describe pod sized
+version=$(field sized '{.metadata.resourceVersion}')
 check "memory, whose policy is a restart" resize sized '{"limits":{"memory":"48Mi"}}'
 check "the container was restarted" eventually 20 field_becomes sized '{.status.containerStatuses[0].restartCount}' 1
 check "with the new limit" eventually 10 field_becomes sized '{.status.containerStatuses[0].resources.limits.memory}' 48Mi
+limits_reported_as_done() {
+    k get --raw "/api/v1/namespaces/$NS/pods?watch=1&fieldSelector=metadata.name=sized&resourceVersion=$version&timeoutSeconds=1" |
+        jq -r '.object.status | select(.observedGeneration == 3 and all(.conditions[]; .type != "PodResizeInProgress")) |
+            .containerStatuses[0] | select(.state.running).resources.limits.memory' | sort -u
+}
+check_equal "the resize was in progress for as long as the old container ran" 48Mi "$(limits_reported_as_done)"
 check_fails "more than the node has is refused" "node didn't have enough allocatable resources: cpu" resize sized '{"requests":{"cpu":"1000"},"limits":{"cpu":"1000"}}'
 check "another pod on its node" pod neighbor "nodeName: $node" '    command: [sleep, "1000"]
     resources: {requests: {cpu: 10m}}'
