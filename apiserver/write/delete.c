@@ -1,5 +1,6 @@
 /* DELETE of an object or a collection. A deletion runs as a storage update that either marks the
- * object or removes it, so preconditions and admission are checked again after a conflict. */
+ * object or removes it, so preconditions and admission are checked again after a conflict.
+ * A pod without a grace period takes two updates, one for each. delete_decision.c decides which. */
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/admission/admission.h"

@@ -1,4 +1,6 @@
-/* metadata: what the server alone decides. */
+/* The metadata of a write: that it names the object of the URL, its preconditions, and the fields
+ * that only the server sets. The checks are separate functions, because Kubernetes makes some
+ * before mutating admission, some after it, and one only when it stores the object. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -55,7 +55,8 @@ class Subject:
                 "metadata": {key: value for key, value in {"name": "a", **metadata}.items() if value is not None}}
 
     def send(self, method, suffix, body, **more):
-        return {"send": method, "to": self.target + suffix, "with": body, **self.random.choice([{}] * 7 + [{"query": "dryRun=All"}]), **more}
+        query = self.random.choice([{}] * 7 + [{"query": "dryRun=All"}])
+        return {"send": method, "to": self.target + suffix, "with": body, **query, **more}
 
     def create(self):
         metadata = self.random.choice([*METADATA, {"name": "b"}, {"deletionTimestamp": "$AGO(5)", "deletionGracePeriodSeconds": 5}])
@@ -112,7 +113,8 @@ class Subject:
 def generate(random):
     subject = Subject(random)
     writes = [subject.create, subject.update, subject.update, subject.update, subject.apply, subject.delete, subject.delete,
-              subject.release, subject.obstacle, *[subject.scale] * 2 * (subject.kind in SCALABLE), *[subject.evict] * (subject.kind == "Pod")]
+              subject.release, subject.obstacle, *[subject.scale] * 2 * (subject.kind in SCALABLE),
+              *[subject.evict] * (subject.kind == "Pod")]
     first = {"send": "POST", "to": subject.kind, "with": subject.whole(finalizers=random.choice([None, HOLD]))}
     start = random.choice([[first], [first], [first], [subject.obstacle(), first], [subject.apply()]])
     return {**OBSERVED, "nodes": 1, "steps": start + [random.choice(writes)() for _ in range(random.randint(4, 7))]}
