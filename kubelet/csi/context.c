@@ -5,6 +5,7 @@
 #include "common/client/kube_client.h"
 #include "common/base/mem.h"
 #include "common/api/volumes.h"
+#include "common/program/features.h"
 #include "kubelet/credential/token.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/spec/spec.h"
@@ -36,6 +37,24 @@ cJSON *csi_secrets(struct csi *c, const cJSON *ref, const char *ns, struct error
 /* The controller removes a volume from volumesAttached before it detaches it, and does not detach
  * one that is in volumesInUse. So the volume stays once one version of the Node lists it in both.
  */
+static cJSON *read_attachment(struct csi *c, const char *name, struct error **err)
+{
+    const struct kubelet_api *api = csi_config(c)->api;
+    cleanup_free char *path =
+        kube_path_new("storage.k8s.io/v1", "volumeattachments", NULL, name, NULL);
+    return api->request(api->userdata, "GET", path, NULL, NULL, err);
+}
+
+static bool exceeds_attach_limit(struct csi *c, const char *driver, const char *handle)
+{
+    enum { GRPC_RESOURCE_EXHAUSTED = 8 };
+    if (!feature_enabled(FEATURE_MutableCSINodeAllocatableCount))
+        return false;
+    cleanup_free char *name = volume_attachment_name(driver, handle, csi_config(c)->node_name);
+    cleanup_json cJSON *attachment = read_attachment(c, name, NULL);
+    return json_int(attachment, "status.attachError.errorCode", 0) == GRPC_RESOURCE_EXHAUSTED;
+}
+
 static bool check_node_status(struct csi *c, const char *driver, const char *handle,
                               struct error **err)
 {
@@ -57,8 +76,11 @@ static bool check_node_status(struct csi *c, const char *driver, const char *han
     cJSON_ArrayForEach (attached, json_path(node, "status.volumesAttached"))
         if (strcmp(json_str_or(attached, "name", ""), name) == 0)
             return true;
-    error_set(err, 0, CSI_NOT_ATTACHED, "volume %s is not attached according to the node's status",
-              name);
+    bool is_full = exceeds_attach_limit(c, driver, handle);
+    if (is_full)
+        csi_refresh_limit(c, driver);
+    error_set(err, 0, is_full ? CSI_ATTACH_LIMIT : CSI_NOT_ATTACHED,
+              "volume %s is not attached according to the node's status", name);
     return false;
 }
 
@@ -69,10 +91,7 @@ bool csi_attached(struct csi *c, const char *driver, const char *handle, cJSON *
         return false;
     const struct csi_options *o = csi_config(c);
     cleanup_free char *name = volume_attachment_name(driver, handle, o->node_name);
-    cleanup_free char *path =
-        kube_path_new("storage.k8s.io/v1", "volumeattachments", NULL, name, NULL);
-    cleanup_json cJSON *attachment =
-        o->api->request(o->api->userdata, "GET", path, NULL, NULL, err);
+    cleanup_json cJSON *attachment = read_attachment(c, name, err);
     if (!attachment) {
         error_wrap(err, "volumeattachments.storage.k8s.io \"%s\" cannot be read", name);
         return false;

@@ -78,10 +78,13 @@ struct csi_driver {
     int64_t max_volumes;
     int64_t asked_ms; /* monotonic: when it was last asked for max_volumes */
     cJSON *topology;  /* {label: value} */
+    _Atomic bool is_limit_outdated;
     bool stages, mount_group, expands, stats, conditions;
     bool counts_writers; /* SINGLE_NODE_MULTI_WRITER */
 };
 struct csi_driver *csi_driver_get(struct csi *c, const char *name, struct error **err);
+/* Has the driver asked for its volume limit again, soon. Any thread. */
+void csi_refresh_limit(struct csi *c, const char *name);
 void csi_driver_put(struct csi *c, struct csi_driver *d);
 const struct csi_options *csi_config(const struct csi *c);
 
@@ -94,6 +97,8 @@ cJSON *csi_secrets(struct csi *c, const cJSON *ref, const char *ns, struct error
 /* Has the cluster's controller attached the volume to this node? *context: what it says of it.
  * While that is to come, the error has this reason. */
 #define CSI_NOT_ATTACHED "NotAttached"
+/* Its reason instead, if the attacher has found no room for the volume on this node. */
+#define CSI_ATTACH_LIMIT "VolumeAttachmentLimitExceeded"
 bool csi_attached(struct csi *c, const char *driver, const char *handle, cJSON **context,
                   struct error **err);
 /* The volume's attributes, and of the pod what the CSIDriver (about, may be NULL) asks for. Tokens

@@ -20,6 +20,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/inotify.h>
@@ -29,7 +30,7 @@ struct csi {
     struct csi_options o;
     char *registry; /* the folder */
     pthread_t thread;
-    int stop; /* eventfd */
+    int stop, wake; /* eventfds */
     bool started;
     pthread_mutex_t lock;
     struct csi_driver **drivers; /* guarded by lock */
@@ -128,6 +129,8 @@ static int refresh_volume_limits(struct csi *c, int longest_ms)
     int64_t next_ms = longest_ms;
     for (size_t i = 0; i < c->count && feature_enabled(FEATURE_MutableCSINodeAllocatableCount); i++) {
         struct csi_driver *d = c->drivers[i];
+        if (atomic_exchange(&d->is_limit_outdated, false))
+            refresh_volume_limit(c, d);
         cleanup_object struct kube_object *about = NULL;
         csi_about_driver(c, d->name, longest_ms, &about, NULL);
         int64_t seconds = about ? json_int(about->json, "spec.nodeAllocatableUpdatePeriodSeconds", 0) : 0;
@@ -139,6 +142,16 @@ static int refresh_volume_limits(struct csi *c, int longest_ms)
         next_ms = left_ms < next_ms ? left_ms : next_ms;
     }
     return next_ms > 0 ? (int)next_ms : 0;
+}
+
+void csi_refresh_limit(struct csi *c, const char *name)
+{
+    struct csi_driver *d = csi_driver_get(c, name, NULL);
+    if (!d)
+        return;
+    d->is_limit_outdated = true;
+    csi_driver_put(c, d);
+    eventfd_write(c->wake, 1);
 }
 
 /* Asks a driver what it can do. */
@@ -449,13 +462,15 @@ static void *watch_plugin_registry(void *arg)
         if (failure)
             log_debug(1, "Could not write the CSINode", "err", error_message(failure));
         struct pollfd fds[] = {{.fd = c->stop, .events = POLLIN},
-                               {.fd = notify_fd, .events = POLLIN}};
+                               {.fd = notify_fd, .events = POLLIN},
+                               {.fd = c->wake, .events = POLLIN}};
         bool expiring = dra_drivers_expire(c->o.dra_drivers, time_monotonic_ms());
-        int n = poll(fds, 2, c->node_due || expiring ? RETRY_MS : calm_ms);
+        int n = poll(fds, ARRAY_LEN(fds), c->node_due || expiring ? RETRY_MS : calm_ms);
         if ((n < 0 && errno != EINTR) || fds[0].revents)
             return NULL;
         if (n == 0 && !c->node_due && !failures && time_monotonic_ms() - scanned_ms < CALM_MS)
             continue; /* only drivers were due */
+        eventfd_read(c->wake, &(eventfd_t){0});
         scanned_ms = time_monotonic_ms();
         char events[4096];
         while (notify_fd >= 0 && read(notify_fd, events, sizeof(events)) > 0)
@@ -469,7 +484,7 @@ struct csi *csi_new(const struct csi_options *o)
     struct csi *c = mem_alloc(sizeof(*c));
     c->o = *o;
     c->registry = mem_printf("%s/plugins_registry", o->root_dir);
-    c->stop = -1;
+    c->stop = c->wake = -1;
     pthread_mutex_init(&c->lock, NULL);
     return c;
 }
@@ -480,7 +495,8 @@ bool csi_start(struct csi *c, struct error **err)
     if (!make_directories(c->registry, 0750, err) || !make_directories(plugins, 0750, err))
         return false;
     c->stop = eventfd(0, EFD_CLOEXEC);
-    c->started = c->stop >= 0 && thread_start(&c->thread, watch_plugin_registry, c);
+    c->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    c->started = c->stop >= 0 && c->wake >= 0 && thread_start(&c->thread, watch_plugin_registry, c);
     if (!c->started)
         error_setf(err, "cannot start a thread");
     return c->started;

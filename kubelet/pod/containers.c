@@ -10,6 +10,7 @@
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
 #include "common/pod/sandbox.h"
+#include "kubelet/csi/csi.h"
 #include "kubelet/cri/bundled_images.h"
 #include "kubelet/cri/image_store.h"
 #include "kubelet/files/node_resolver.h"
@@ -209,6 +210,20 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
     if (!current || !current->ready)
         pod_wake_after(p, 200);
     return current && current->ready ? current : NULL;
+}
+
+/* Another volume may just be leaving the node, so the pod is given up only after Kubernetes' timeout for mounts. */
+static void wait_for_attach_limit(struct pod *p, const struct kube_object *o, const struct error *failure)
+{
+    enum { PATIENCE_MS = 123000 };
+    int64_t now = time_monotonic_ms();
+    if (!p->attach_deadline_ms)
+        p->attach_deadline_ms = now + PATIENCE_MS;
+    if (now >= p->attach_deadline_ms) {
+        cleanup_free char *message = mem_printf("Node has reached its volume attachment limit, rejecting pod. %s", error_message(failure));
+        pod_reject(p, o, CSI_ATTACH_LIMIT, message);
+    }
+    pod_wake_after(p, p->attach_deadline_ms - now);
 }
 
 /* --- containers --- */
@@ -560,7 +575,10 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
         step_phase("volumes", NULL, began_us, mounted ? NULL : "FailedMount"); /* a driver may quote its secrets */
     if (!mounted) {
         step_fail("could not mount the volumes");
-        if (*failure->reason)
+        bool is_full = error_is(failure, CSI_ATTACH_LIMIT);
+        if (is_full && !was)
+            wait_for_attach_limit(p, o, failure);
+        else if (!is_full && *failure->reason)
             kubelet_event(k, o->json, NULL, "Warning", failure->reason, "%s", error_message(failure));
         if (!running) {
             retry_later(p);

@@ -255,7 +255,7 @@ void pods_forget(struct pod *p)
 
 /* --- admission --- */
 
-static bool reject(struct pod *p, const struct kube_object *o, const char *reason, const char *message)
+bool pod_reject(struct pod *p, const struct kube_object *o, const char *reason, const char *message)
 {
     pthread_mutex_lock(&p->lock);
     if (!p->end_phase) {
@@ -302,15 +302,15 @@ bool pods_admit(struct pod *p, const struct kube_object *o)
     cleanup_error struct error *refused = NULL;
     if (p->is_static && !manifest_check(o->json, &refused)) {
         log_error("A static pod's manifest is invalid", "pod", p->key, "err", refused->message);
-        return reject(p, o, "FailedValidation", refused->message);
+        return pod_reject(p, o, "FailedValidation", refused->message);
     }
     if (!admit_pod(k, o->json, &refused))
-        return reject(p, o, refused->reason, refused->message);
+        return pod_reject(p, o, refused->reason, refused->message);
     static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER; /* or two get the last place */
     pthread_mutex_lock(&one_at_a_time);
     p->admitted = admit_resources(k, p, o->json, &refused);
     pthread_mutex_unlock(&one_at_a_time);
-    return !refused || reject(p, o, refused->reason, refused->message);
+    return !refused || pod_reject(p, o, refused->reason, refused->message);
 }
 
 /* --- what the runtime has --- */

@@ -100,7 +100,8 @@ struct pod {
     bool ended_by_kubelet; /* with end_phase: the DisruptionTarget condition, and end_grace seconds
                               to end */
     int64_t end_grace;
-    bool is_preempted;              /* for a critical pod */
+    int64_t attach_deadline_ms; /* monotonic: of the wait for room for its volumes; the worker's */
+    bool is_preempted;          /* for a critical pod */
     int64_t preemption_deadline_ms; /* monotonic: of the wait for its own victims; the worker's */
     /* The node shuts down, and the pod is to run again after the boot. */
     int64_t suspend_deadline_ms; /* monotonic: for its containers to exit; 0: no shutdown */
@@ -252,6 +253,9 @@ void pods_container_changed(struct kubelet *k, const char *id, bool ended);
 void pods_collect_garbage(
     struct kubelet *k); /* directories, logs, control groups of pods that are gone */
 bool pods_admit(struct pod *p, const struct kube_object *o);
+/* Fails a pod that has not started, with an Event. Returns false. */
+bool pod_reject(struct pod *p, const struct kube_object *o, const char *reason,
+                const char *message);
 /* What the pods of this node but one were given together. */
 void pods_used(struct kubelet *k, const struct pod *but, int64_t *pods, struct pod_resources *out);
 /* The requests of pods changed. Call it with no lock held. */

@@ -147,12 +147,12 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
         if (ok && subject.is_starting)
             warn_of_repeated_claim(&subject);
         cleanup_free char *plugin = plugin_label(volume);
-        bool is_waiting = error_is(failure, CSI_NOT_ATTACHED);
+        bool is_full = error_is(failure, CSI_ATTACH_LIMIT), is_waiting = is_full || error_is(failure, CSI_NOT_ATTACHED);
         if (!is_waiting)
             kubelet_metrics_volume("volume_mount", plugin, ok, began_us);
-        if (!ok && (!first || !*first->reason)) {
+        if (!ok && (!first || !*first->reason || is_full)) {
             error_cleanup(&first);
-            error_set(&first, failure ? failure->code : 0, is_waiting ? "" : is_device ? "FailedMapVolume" : "FailedMount",
+            error_set(&first, failure ? failure->code : 0, is_full ? CSI_ATTACH_LIMIT : is_waiting ? "" : is_device ? "FailedMapVolume" : "FailedMount",
                       "%s failed for volume \"%s\" : %s", is_device ? "MapVolume.SetUpDevice" : "MountVolume.SetUp", name,
                       error_message(failure));
         }

@@ -26,7 +26,7 @@ struct volume_node {
 /* Sets up what is missing, but for images, and brings configMap, secret, downwardAPI and projected
  * volumes up to date (objects at most max_age_ms old when it is called; 0 for a pod that has no
  * running sandbox). An error has the reason and message of the Event to record. Its reason is empty
- * if the pod only waits for an attachment. */
+ * if the pod only waits for an attachment, and CSI_ATTACH_LIMIT if the node has no room for one. */
 bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward,
                     int64_t max_age_ms, struct error **err);
 /* A max_age_ms for a running pod whose volumes must show what the API has now. */

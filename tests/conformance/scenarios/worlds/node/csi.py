@@ -33,6 +33,7 @@ def messages():
 class Driver(Player, grpc.GenericRpcHandler):
     def set_up(self):
         self.name, self.server, self.settings, self.failures = f"{self.session.id}.csi", None, None, {}
+        self.is_full = False
         self.volumes, self.latest, self.registered, self.lock = {}, {}, None, threading.Lock()
         self.socket = self.cluster.kubelet_directory / f"plugins_registry/{self.name}.sock"
 
@@ -51,6 +52,10 @@ class Driver(Player, grpc.GenericRpcHandler):
     def step_driver_answers(self, step):
         """{driver-answers: STATUS, to: Stage|Publish|Expand|Unpublish|Unstage}. A status other than OK is returned without any effect."""
         self.failures[step["to"]] = step["driver-answers"]
+
+    def step_driver_is_full(self, step):
+        """{driver-is-full: VOLUMES}: from now on the driver has this limit, and the attacher reports ResourceExhausted."""
+        self.settings, self.is_full = {**self.settings, "limit": step["driver-is-full"]}, True
 
     def tear_down(self):
         if self.server:
@@ -105,9 +110,11 @@ class Driver(Player, grpc.GenericRpcHandler):
             self.latest[subject] = action
 
     def act(self):
-        waiting = [each for each in self.objects.of_kind("VolumeAttachment") if self.server and not at(each, "status.attached")]
+        waiting = [each for each in self.objects.of_kind("VolumeAttachment")
+                   if self.server and not at(each, "status.attached") and not at(each, "status.attachError")]
         for attachment in waiting:
-            status = {"attached": True, "attachmentMetadata": {"a": "b"}}
+            refusal = {"attachError": {"message": "full", "errorCode": grpc.StatusCode.RESOURCE_EXHAUSTED.value[0]}}
+            status = refusal if self.is_full else {"attached": True, "attachmentMetadata": {"a": "b"}}
             self.api.call("PATCH", self.api.path_of(attachment) + "/status", {"status": status})
         return bool(waiting)
 
