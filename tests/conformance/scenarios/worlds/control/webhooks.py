@@ -4,14 +4,12 @@ The view has each call for the user "operator" (operators.py) in this step, in o
 calls, whose number depends on timing, it has who asked for what.
 """
 import base64
-import http.server
 import json
-import ssl
-import threading
 from pathlib import Path
 
 from api import at
 from cluster import wait_for
+from http_server import Handler, Server, server_tls
 from ignored import flatten
 from names import TOKEN
 from session import Player
@@ -50,23 +48,12 @@ def describe(request):
                      f"{request['kind']['version']}.{request['kind']['kind']}", "named" if request.get("name") else "unnamed"])
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-
+class Reviews(Handler):
     def do_POST(self):
-        review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        review = self.read_json()
         request = review.pop("request")
         response = self.server.answer(self.path[1:].partition("?")[0], request)
-        body = json.dumps({**review, "response": {**response, "uid": request["uid"]}}).encode()
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", len(body))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
+        self.reply(200, {**review, "response": {**response, "uid": request["uid"]}})
 
 
 class Webhooks(Player):
@@ -74,26 +61,18 @@ class Webhooks(Player):
         self.server, self.calls, self.behaviour, self.probed = None, [], {}, set()
         if not self.session.body.get("observe"):
             return
-        self.serve()
+        self.server = Server(Reviews, tls=server_tls(f"{self.cluster.pki}/server.crt", f"{self.cluster.pki}/server.key")).start()
+        self.server.answer = self.answer
         for stage, kind in STAGES.items():
             self.api.must("POST", self.api.path(kind), {"metadata": {"name": self.session.id}, "webhooks": [self.webhook(stage)]})
         probe = self.api.path("ConfigMap", self.session.id) + "?dryRun=All", {"metadata": {"name": PROBE}}
         wait_for("the webhooks", lambda: self.api.call("POST", *probe) and len(self.probed) == len(STAGES))
 
-    def serve(self):
-        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        tls.load_cert_chain(f"{self.cluster.pki}/server.crt", f"{self.cluster.pki}/server.key")
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.server.socket = tls.wrap_socket(self.server.socket, server_side=True, do_handshake_on_connect=False)
-        self.server.socket.listen(100)
-        self.server.answer, self.server.handle_error = self.answer, lambda *_: None
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
-
     def webhook(self, stage):
         rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["CREATE", "UPDATE", "DELETE"]}
         authority = base64.b64encode(Path(self.cluster.pki, "ca.crt").read_bytes()).decode()
         return {"name": f"{stage}.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"], "timeoutSeconds": 30,
-                "clientConfig": {"url": f"https://127.0.0.1:{self.server.server_port}/{stage}", "caBundle": authority},
+                "clientConfig": {"url": f"{self.server.url}/{stage}", "caBundle": authority},
                 "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": self.session.id}},
                 "rules": [{**rule, "resources": ["*/*"], "scope": "Namespaced"}, {**rule, "resources": ["namespaces", "namespaces/*"]}]}
 
