@@ -275,36 +275,6 @@ bool history_sync(const struct history *h, const struct kube_object *owner,
     return true;
 }
 
-static bool is_duplicate(const struct revisions *r, const cJSON *revision)
-{
-    return revision != r->newest && !meta_deleting(revision) &&
-           has_patch(revision, json_get(r->newest, "data"));
-}
-
-bool history_has_duplicates(const struct revisions *r)
-{
-    for (size_t i = 0; i < r->count; i++)
-        if (is_duplicate(r, r->items[i]))
-            return true;
-    return false;
-}
-
-bool history_delete_duplicates(const struct history *h, const char *owner_key,
-                               const struct revisions *r, struct error **err)
-{
-    for (size_t i = 0; i < r->count; i++) {
-        const cJSON *revision = r->items[i];
-        if (!is_duplicate(r, revision))
-            continue;
-        cleanup_free char *path = object_path(API_VERSION, RESOURCE, revision);
-        cleanup_free char *key = mem_printf("%s/%s", meta_ns(revision), meta_name(revision));
-        if (!delete_observed(h->controller->client, path, revision, (struct deletion){0}, err))
-            return false;
-        expectations_deleted(h->written, owner_key, key, meta_uid(revision));
-    }
-    return true;
-}
-
 bool history_truncate(const struct history *h, const struct revisions *r, int64_t limit,
                       bool count_living, bool (*live)(void *ctx, const cJSON *revision), void *ctx,
                       struct error **err)

@@ -38,11 +38,6 @@ bool history_sync(const struct history *h, const struct kube_object *owner,
 const cJSON *revision_template(const cJSON *revision);
 const char *revision_hash(const struct history *h, const cJSON *revision);
 const cJSON *revisions_find(const struct revisions *r, const char *name); /* or NULL */
-/* After history_sync: do other revisions have the template of the newest? */
-bool history_has_duplicates(const struct revisions *r);
-/* Deletes those. Their pods must have been given to the newest before. */
-bool history_delete_duplicates(const struct history *h, const char *owner_key,
-                               const struct revisions *r, struct error **err);
 /* Removes the oldest revisions for which live() says no until only so many of those are left that
  * count: the not living ones, or with count_living all but the newest. A negative limit keeps all.
  */

@@ -173,29 +173,6 @@ static bool claim_pods(const struct look *x, const struct label_selector *select
     return !*stale || claim_children(&claim, s->pods, &pods, err);
 }
 
-/* Before duplicates of the newest revision are deleted, the pods get its hash so that they stay. */
-static bool relabel_pods(const struct look *x, const char *hash, struct error **err)
-{
-    struct daemon_sets *s = x->c->state;
-    cleanup_objects struct kube_object_list pods = {0};
-    children_of(s->pods, x->set->json, &pods);
-    for (size_t i = 0; i < pods.count; i++) {
-        const cJSON *pod = pods.items[i]->json;
-        const char *own = json_map_str(meta_labels(pod), DAEMON_HASH_LABEL);
-        if (own && strcmp(own, hash) == 0)
-            continue;
-        cleanup_json cJSON *patch = cJSON_CreateObject();
-        json_set_str(patch, "metadata.uid", meta_uid(pod));
-        json_map_set_str(json_ensure_object(patch, "metadata.labels"), DAEMON_HASH_LABEL, hash);
-        cleanup_free char *path = object_path("v1", "pods", pod);
-        cleanup_json cJSON *answer = kube_merge_patch(x->c->client, path, patch, err);
-        if (!answer)
-            return false;
-        expectations_wrote(s->written_pods, x->set->key, meta_version(answer));
-    }
-    return true;
-}
-
 /* Revisions that pods have are not history yet. */
 static bool in_use(void *hashes, const cJSON *revision)
 {
@@ -249,9 +226,6 @@ static bool sync_pods_and_history(struct controller *c, const struct kube_object
         return true;
     if (!history_sync(&s->history, set, selector, &revisions, err))
         return false;
-    if (history_has_duplicates(&revisions)) /* their deletion starts the next sync */
-        return relabel_pods(&x, revision_hash(&s->history, revisions.newest), err) &&
-               history_delete_duplicates(&s->history, set->key, &revisions, err);
     x.nodes = (struct daemon_nodes){.set = set->json,
                                     .spec = spec,
                                     .hash = revision_hash(&s->history, revisions.newest),
