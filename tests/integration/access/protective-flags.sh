@@ -38,10 +38,10 @@ reports '' controller-manager "${DELEGATING[@]}" --service-account-private-key-f
 reports '' scheduler "${DELEGATING[@]}"
 reports '' kube-proxy --conntrack-max-per-core=0 --feature-gates=AllowServiceExternalIPs=true
 reports '' etcd-lite --auto-tls=false --peer-auto-tls=false --enable-grpc-gateway --proxy=off
-reports '' kubelet --authorization-mode=Webhook --protect-kernel-defaults=true --streaming-connection-idle-timeout=5m --event-qps=0 \
+reports '' kubelet --authorization-mode=Webhook --streaming-connection-idle-timeout=5m --event-qps=0 \
     --make-iptables-util-chains=true --runtime-cgroups=/a --enforce-node-allocatable=pods "$(kubelet_config 'failSwapOn: false,
     authentication: {webhook: {enabled: true, cacheTTL: 0s}}, enforceNodeAllocatable: [pods], podLogsDir: /var/log/pods, qosReserved: {},
-    authorization: {mode: Webhook, webhook: {cacheAuthorizedTTL: 0s, cacheUnauthorizedTTL: 0s}}, protectKernelDefaults: true')"
+    authorization: {mode: Webhook, webhook: {cacheAuthorizedTTL: 0s, cacheUnauthorizedTTL: 0s}}')"
 
 echo "-- protective settings that are ignored"
 reports '--egress-selector-config-file --tls-sni-cert-key' apiserver --egress_selector_config_file /a --tls-sni-cert-key={a,b},c

@@ -47,7 +47,9 @@ def describe_certificate(encoded):
     start, end = (getattr(certificate, name + "_utc", None) or getattr(certificate, name)
                   for name in ("not_valid_before", "not_valid_after"))
     seconds = (end - start).total_seconds()
-    return {"subject": certificate.subject.rfc4514_string(), "subject-der": certificate.subject.public_bytes().hex(),
+    # The library keeps the values of one attribute in a set, whose order differs between runs.
+    subject = ",".join("+".join(sorted(each.rfc4514_string() for each in part)) for part in reversed(certificate.subject.rdns))
+    return {"subject": subject, "subject-der": certificate.subject.public_bytes().hex(),
             "seconds": seconds if seconds < 100000 else "until the CA expires",
             **{extension.oid.dotted_string: describe_extension(extension) for extension in certificate.extensions}}
 
