@@ -93,7 +93,7 @@ static cJSON *make_scaled(struct update *u, const cJSON *current, struct error *
     cJSON *object = json_dup(current);
     const char *uid = json_str(scale, "metadata.uid"),
                *version = json_str(scale, "metadata.resourceVersion");
-    if (uid && *uid)
+    if (uid && *uid && !u->w->r->scale_spec) /* Kubernetes ignores it in a custom resource's patch */
         json_set_str(object, "metadata.uid", uid);
     if (version && *version)
         json_set_str(object, "metadata.resourceVersion", version);

@@ -109,8 +109,12 @@ static bool decide_graceful(const struct resource *r, cJSON *object, const struc
             *outcome = DELETE_PENDING;
             return true;
         }
-        meta_mark_deleted(object, at / 1000000 - saturate_seconds(period) + saturate_seconds(grace),
-                          grace);
+        int64_t end = at / 1000000 - saturate_seconds(period) + saturate_seconds(grace),
+                now = time_now_seconds();
+        if (end <= now) /* the shorter period is over, but the kubelet must still stop the pod */
+            meta_mark_deleted(object, now, grace ? 1 : 0);
+        else
+            meta_mark_deleted(object, end, grace);
         *outcome = grace > 0 ? DELETE_LATER : DELETE_MARKED;
         return true;
     }

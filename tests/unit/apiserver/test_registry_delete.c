@@ -121,6 +121,16 @@ START_TEST(test_pod_graceful)
 }
 END_TEST
 
+START_TEST(test_shorter_period_that_is_over)
+{
+    cleanup_json cJSON *pod = parse(POD "'status':{'phase':'Running'}}");
+    meta_mark_deleted(pod, time_now_seconds() + 10, 30);
+    ck_assert_int_eq(decide("pods", pod, BODY("'gracePeriodSeconds':5")), DELETE_LATER);
+    ck_assert_int_eq(json_int(pod, "metadata.deletionGracePeriodSeconds", -1), 1);
+    ck_assert_int_gt(deletion_in(pod), -10);
+}
+END_TEST
+
 START_TEST(test_pod_at_once)
 {
     cleanup_json cJSON *forced = parse(POD "'status':{'phase':'Running'}}");
@@ -242,6 +252,7 @@ int main(void)
     tcase_add_test(t, test_bad_options);
     tcase_add_test(t, test_pod_graceful);
     tcase_add_test(t, test_pod_at_once);
+    tcase_add_test(t, test_shorter_period_that_is_over);
     tcase_add_test(t, test_pod_with_finalizer);
     tcase_add_test(t, test_finalizers);
     tcase_add_test(t, test_propagation);
