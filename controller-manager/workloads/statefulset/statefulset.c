@@ -482,6 +482,8 @@ static bool in_use(void *ctx, const cJSON *revision)
 static bool take_steps(struct look *x, const struct history *history,
                        const struct label_selector *selector, struct error **err)
 {
+    if (meta_deleting(x->set) && meta_has_finalizer(x->set, "orphan"))
+        return true; /* the garbage collector is releasing its revisions */
     if (!history_sync(history, x->control.set, selector, &x->revisions, err))
         return false;
     x->update = x->revisions.newest;
