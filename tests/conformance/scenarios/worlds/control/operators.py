@@ -18,7 +18,7 @@ def summary(code, body):
     if code >= 300:
         # Validation's texts are compared by tests/conformance/validation.
         message = None if code in (400, 422) else re.sub(r"\d+", "N", re.sub(r"\S{8}(-\S{4}){3}-\S{12}", "UID", at(body, "message", "")))
-        return {"code": code, "reason": at(body, "reason"), "message": message and re.sub(r"sNx", "ID", message)}
+        return {"code": code, "reason": at(body, "reason"), "message": message and message.replace("sNx", "ID")}
     return {"code": code, "is": at(body, "kind"), "generation": at(body, "metadata.generation"),
             "deleting": at(body, "metadata.deletionTimestamp"), "finalizers": at(body, "metadata.finalizers")}
 

@@ -112,7 +112,7 @@ class Webhooks(Player):
         for stage, request in calls:
             user = request["userInfo"]["username"]
             if stage == "mutating" and user.startswith("system:") and request["resource"]["resource"] != "events":
-                policy = at(request, "options.propagationPolicy", "")
+                policy = at(request, "options.propagationPolicy", "").replace("Background", "")  # the default
                 entries.setdefault(f"Requests/{user.rpartition(':')[2]}", {})[f"{describe(request)} {policy}".strip()] = True
         return entries
 
