@@ -259,7 +259,7 @@ bool pod_reject(struct pod *p, const struct kube_object *o, const char *reason, 
 {
     pthread_mutex_lock(&p->lock);
     if (!p->end_phase) {
-        p->rejected = true;
+        p->rejected = !p->admitted;
         p->end_phase = mem_strdup("Failed");
         p->end_reason = mem_strdup(reason);
         p->end_message = mem_printf(ADMISSION_REJECTED "%s", message);
