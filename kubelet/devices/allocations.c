@@ -70,6 +70,19 @@ cJSON *allocations_of(struct allocations *all, const char *pod_uid)
     return copy;
 }
 
+cJSON *allocations_holders(struct allocations *all)
+{
+    cJSON *uids = cJSON_CreateArray();
+    if (!all)
+        return uids;
+    const cJSON *record;
+    pthread_mutex_lock(&all->lock);
+    cJSON_ArrayForEach (record, all->records)
+        json_append_str(uids, record->string);
+    pthread_mutex_unlock(&all->lock);
+    return uids;
+}
+
 void allocations_release(struct allocations *all, const char *pod_uid)
 {
     if (!all)
@@ -230,6 +243,12 @@ static cJSON *grant_devices(const struct allocations *all, struct supply *s, con
         json_map_set(s->reusable_ids, resource, cJSON_CreateArray());
     cJSON *reusable = json_get(s->reusable_ids, resource);
     int available = cJSON_GetArraySize(free_ids) + cJSON_GetArraySize(reusable);
+    cleanup_json cJSON *healthy = device_plugins_healthy(all->options.plugins);
+    if (!cJSON_GetArraySize(json_get(healthy, resource))) {
+        error_setf(err, "no healthy devices present; cannot allocate unhealthy devices %s",
+                   resource);
+        return NULL;
+    }
     if (count > available) {
         error_setf(err,
                    "requested number of devices unavailable for %s. Requested: %lld, Available: %d",
@@ -286,8 +305,10 @@ static bool allocate_pod(struct allocations *all, const cJSON *pod,
     for (size_t i = 0; i < containers->count; i++) {
         cJSON *grants = cJSON_CreateObject();
         json_map_set(record, containers->items[i].name, grants);
-        if (!grant_container(all, &supply, pod, &containers->items[i], grants, err))
+        if (!grant_container(all, &supply, pod, &containers->items[i], grants, err)) {
+            error_set_reason(*err, ALLOCATION_REFUSED);
             return false;
+        }
     }
     const char *uid = json_str_or(pod, "metadata.uid", "");
     cleanup_free char *path = record_path(all, uid), *text = json_text(record);

@@ -21,10 +21,12 @@ struct allocations_options {
 struct allocations *allocations_new(const struct allocations_options *o, struct error **err);
 
 /* Before a pod's sandbox is made: gives its containers what they ask for, or checks that what they
- * already have is usable. It may succeed later if it fails. */
+ * already have is usable. The error has this reason if too few are free or a plugin fails. */
+#define ALLOCATION_REFUSED "AllocationRefused"
 bool allocations_ensure(struct allocations *all, const cJSON *pod, struct error **err);
 void allocations_release(struct allocations *all, const char *pod_uid);
 cJSON *allocations_of(struct allocations *all, const char *pod_uid); /* the caller's, or NULL */
+cJSON *allocations_holders(struct allocations *all); /* a new array of the pods' UIDs */
 
 /* Before each start of a container, with its part of the record: adds what its devices need. */
 bool allocations_inject(struct allocations *all, const cJSON *grants, struct env_list *env,

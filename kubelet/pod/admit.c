@@ -65,7 +65,7 @@ static bool survey_other_pods(const struct pod *p, const cJSON *pod, cJSON *used
 }
 
 /* The node's huge pages, ephemeral storage and extended resources. That of a device plugin is left out while the plugin has no
- * healthy device, as after a reboot, so that the pod waits for it. */
+ * healthy device, as after a reboot; allocate.c then decides. */
 static cJSON *scalar_capacity(struct kubelet *k)
 {
     cleanup_object struct kube_object *node = k->agent ? k->node_object(k->agent) : NULL;

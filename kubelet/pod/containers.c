@@ -16,6 +16,7 @@
 #include "kubelet/files/node_resolver.h"
 #include "kubelet/files/resolv.h"
 #include "kubelet/metrics.h"
+#include "kubelet/pod/allocate.h"
 #include "kubelet/pod/interface.h"
 #include "kubelet/files/log_directory.h"
 #include "kubelet/pod/pod.h"
@@ -586,8 +587,7 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
         }
     }
     refresh_volumes(p, o);
-    if (!running && !allocations_ensure(k->allocations, o->json, &failure)) {
-        kubelet_event(k, o->json, NULL, "Warning", "FailedAllocation", "Allocate failed due to %s", error_message(failure));
+    if (!running && !pod_allocate_devices(p, o)) {
         retry_later(p);
         return;
     }

@@ -40,8 +40,10 @@ widgets_of() { kn exec "$1" -c app -- env | sed -n 's/^WIDGETS=//p'; }
 health_is() { # WHAT POD HEALTH
     check_equal "$1" "$3" "$(eventually_output 15 "^$3$" kn get pod "$2" -o jsonpath='{.status.containerStatuses[0].allocatedResourcesStatus[0].resources[*].health}')"
 }
-events() { kn get events --field-selector "involvedObject.name=$1" -o jsonpath='{.items[*].message}'; }
-has_event() { events "$1" | grep -q "$2"; }
+is_rejected() { # WHAT POD REASON
+    comes_to "$1" "^Failed UnexpectedAdmissionError .* $3, which is unexpected$" \
+        kn get pod "$2" -o jsonpath='{.status.phase} {.status.reason} {.status.message}'
+}
 
 start_plugin serve
 check_equal "the node has the plugin's devices" "3 of 3" "$(eventually_output 15 "3 of 3" widgets)"
@@ -61,12 +63,13 @@ check_equal "the plugin registers again" "3 of 3" "$(eventually_output 15 "3 of 
 on worker-1 touch $DATA/a.sick
 check_equal "an unhealthy device is not allocatable" "2 of 3" "$(eventually_output 15 "2 of 3" widgets)"
 pod second 'example.com/widget: 1' 'nodeName: worker-1'
-check "a pod gets neither it nor one that is taken" eventually 15 has_event second 'Requested: 1, Available: 0'
+is_rejected "a pod gets neither it nor one that is taken" second 'Requested: 1, Available: 0'
 pod greedy 'example.com/widget: 2' 'nodeName: worker-1'
-comes_to "one that asks for more than the other pods have left is rejected" '^UnexpectedAdmissionError .* Requested: 2, Available: 0, which is unexpected$' \
-    kn get pod greedy -o jsonpath='{.status.reason} {.status.message}'
+is_rejected "one that asks for more than the other pods have left is rejected" greedy 'Requested: 2, Available: [01]'
+kn delete pod second >/dev/null
+pod second 'example.com/widget: 1'
 on worker-1 rm $DATA/a.sick
-check "the waiting pod starts when the device has recovered" ready second
+check "a pod is scheduled and starts when the device has recovered" ready second
 check_equal "with that device" a "$(widgets_of second)"
 health_is "its status says that the device is healthy" second Healthy
 on worker-1 touch $DATA/a.sick
@@ -78,6 +81,8 @@ check "a deleted pod's devices go to the next" ready third
 stop_plugin
 check_equal "without the plugin nothing is allocatable" "0 of 3" "$(eventually_output 15 "0 of 3" widgets)"
 health_is "and the health of its devices is unknown" second Unknown
+pod late 'example.com/widget: 1' 'nodeName: worker-1'
+is_rejected "a new pod fails, so that its controller replaces it" late 'cannot allocate unhealthy devices example.com/widget'
 kn delete pod second third >/dev/null
 start_plugin announce
 check_equal "a plugin registers through a subdirectory of plugins_registry" "3 of 3" "$(eventually_output 15 "3 of 3" widgets)"
