@@ -398,10 +398,10 @@ static void dispatch(struct kubelet *k, struct httpd_request *r, bool with_debug
         return;
     } else if (one_of(path, "/pods,/pods/")) {
         pod_lists_serve_all(k, r);
-    } else if (same_text(path, "/healthz") && k->agent && !node_agent_healthy(k->agent, &unhealthy)) {
+    } else if (one_of(path, "/healthz,/healthz/syncloop") && k->agent && !node_agent_healthy(k->agent, &unhealthy)) {
         reply_text(r, 500, error_message(unhealthy));
-    } else if (one_of(path, "/healthz,/healthz/ping")) {
-        reply_text(r, 200, same_text(path, "/healthz") && httpd_query(r, "verbose") ? "[+]ping ok\nhealthz check passed\n" : "ok");
+    } else if (one_of(path, "/healthz,/healthz/ping,/healthz/syncloop")) {
+        reply_text(r, 200, same_text(path, "/healthz") && httpd_query(r, "verbose") ? "[+]ping ok\n[+]syncloop ok\nhealthz check passed\n" : "ok");
     } else {
         reply_text(r, 404, methods ? NO_SUCH_ROUTE : "404 page not found\n");
     }

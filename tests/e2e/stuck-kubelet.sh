@@ -22,6 +22,7 @@ on $HOST touch /run/stuck
 check "the node reports that the kubelet is stuck" eventually 100 output_matches '^False kubelet cannot work on pods: .*listing' ready
 check_output "the health check fails with the reason" '^kubelet cannot work on pods.* 500$' health
 check_fails "also on the kubelet's main port" 'kubelet cannot work on pods' k get --raw /api/v1/nodes/$HOST/proxy/healthz
+check_fails "as the check syncloop" 'kubelet cannot work on pods' k get --raw /api/v1/nodes/$HOST/proxy/healthz/syncloop
 
 on $HOST rm /run/stuck
 check "the node becomes Ready by itself" eventually 40 output_matches '^True ' ready
