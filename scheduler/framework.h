@@ -111,3 +111,7 @@ static inline enum verdict cycle_refuse(struct cycle *c, enum verdict verdict, c
 void scores_normalize(int64_t *scores, size_t count, bool reverse);
 void volume_state_free(struct volume_state *s);
 void device_state_free(struct device_state *s);
+/* If a DeviceClass provides this extended resource of the pod on the node, adds the number of the
+ * node's devices of that class to *all, and of those in use to *used. */
+void device_state_count(const struct cycle *c, const struct node_info *n, const char *resource,
+                        int64_t *all, int64_t *used);

@@ -58,6 +58,10 @@ void allocator_clear(struct allocator *a);
 /* After an error, the request has the candidates that were found before it. */
 bool request_find_candidates(const struct allocator *a, struct device_request *r,
                              const struct node_info *n, struct error **err);
+/* Counts the node's devices that the request's selectors choose, and those of them that are in use.
+ */
+void request_count_devices(const struct allocator *a, const struct device_request *r,
+                           const struct node_info *n, int64_t *all, int64_t *used);
 /* Is a constraint or a configuration of the claim about this request? */
 bool request_is_named(const struct device_request *r, const cJSON *item);
 

@@ -178,6 +178,16 @@ static bool is_selected(const struct allocator *a, const struct device_request *
     return true;
 }
 
+void request_count_devices(const struct allocator *a, const struct device_request *r,
+                           const struct node_info *n, int64_t *all, int64_t *used)
+{
+    for (const struct device *d = NULL; (d = inventory_next(a->inventory, n, d));) {
+        bool is_of_class = is_selected(a, r, d, NULL);
+        *all += is_of_class;
+        *used += is_of_class && d->users;
+    }
+}
+
 static bool is_tainted(const struct allocator *a, const struct device *d, const cJSON *tolerations)
 {
     for (size_t i = 0; i < a->taint_rules.count; i++) {

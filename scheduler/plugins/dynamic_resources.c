@@ -6,6 +6,7 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/api/node_selector.h"
 #include "common/base/timefmt.h"
 #include "common/api/volumes.h"
@@ -145,7 +146,8 @@ static bool prepare_state(struct cycle *c, struct error **err)
 }
 
 /* Gives the allocator the requests for the extended resources that this node does not advertise. */
-static bool choose_extended_claim(struct cycle *c, const struct node_info *n, struct error **err)
+static bool choose_extended_claim(const struct cycle *c, const struct node_info *n,
+                                  struct error **err)
 {
     struct device_state *s = c->devices;
     const struct resources *asked = &c->template->requests;
@@ -181,6 +183,22 @@ static bool search_node(struct cycle *c, const struct node_info *n, struct error
     if (a->request_count && !a->inventory)
         a->inventory = device_stock_update(c->owners->device_stock, &c->cache->assumed_allocations);
     return allocator_search(a, n, err);
+}
+
+void device_state_count(const struct cycle *c, const struct node_info *n, const char *resource,
+                        int64_t *all, int64_t *used)
+{
+    struct device_state *s = c->devices;
+    const char *class = strmap_get(&c->cache->device_resources, resource);
+    if (!s || !class || !s->allocator.inventory || !choose_extended_claim(c, n, NULL))
+        return;
+    s->allocator.deadline_ms = INT64_MAX; /* the filter is over */
+    for (size_t i = s->own_requests; i < s->allocator.request_count; i++) {
+        if (same_text(s->allocator.requests[i].class->name, class)) {
+            request_count_devices(&s->allocator, &s->allocator.requests[i], n, all, used);
+            return;
+        }
+    }
 }
 
 /* --- the plugin --- */

@@ -78,6 +78,7 @@ static inline int64_t amount_of(const struct resources *r, const struct scored_r
 }
 
 struct usage {
+    int64_t before;   /* without the pod */
     int64_t used;     /* with the pod; at most the capacity */
     int64_t capacity; /* 0: the resource does not count on this node */
 };
@@ -87,7 +88,11 @@ static inline struct usage usage_of(const struct cycle *c, const struct node_inf
                                     const struct scored_resource *which, bool nonzero)
 {
     int64_t asked = amount_of(&c->template->requests, which), used;
-    int64_t capacity = amount_of(&n->allocatable, which);
+    int64_t capacity = amount_of(&n->allocatable, which), before = amount_of(&n->requested, which);
+    if (which->kind == RESOURCE_SCALAR && asked && !capacity && version_reached(35)) {
+        before = 0;
+        device_state_count(c, n, which->name, &capacity, &before);
+    }
     if (capacity <= 0 || (which->kind == RESOURCE_SCALAR && !asked))
         return (struct usage){0};
     if (nonzero && which->kind == RESOURCE_CPU)
@@ -95,8 +100,8 @@ static inline struct usage usage_of(const struct cycle *c, const struct node_inf
     else if (nonzero && which->kind == RESOURCE_MEMORY)
         used = saturating_add(n->nonzero_memory, c->template->nonzero_memory);
     else
-        used = saturating_add(amount_of(&n->requested, which), asked);
-    return (struct usage){used < 0 ? 0 : used < capacity ? used : capacity, capacity};
+        used = saturating_add(before, asked);
+    return (struct usage){before, used < 0 ? 0 : used < capacity ? used : capacity, capacity};
 }
 
 static inline int64_t percentage(int64_t part, int64_t whole)
@@ -176,7 +181,7 @@ static bool score_balanced(struct cycle *c, int64_t *scores)
             struct usage u = usage_of(c, c->nodes[i], &resources->items[k], false);
             if (!u.capacity)
                 continue;
-            int64_t used = amount_of(&c->nodes[i]->requested, &resources->items[k]);
+            int64_t used = u.before;
             before[count] = (double)(used < 0        ? 0
                                      : used < u.used ? used
                                                      : u.used) /

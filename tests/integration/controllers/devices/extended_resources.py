@@ -61,6 +61,15 @@ check_becomes("with a new claim in place of the old one", [attempt], lambda: [c[
 api.must("PATCH", f"{PODS}/retried/status", {"status": {"phase": "Succeeded"}})
 check_becomes("the claim is deleted when the pod has ended", [], lambda: claims_of("retried"))
 
+# --- scores ---
+for node, count in (("n1", 20), ("n2", 8)):
+    offer("vpu", node, [device(f"d{i}") for i in range(count)])
+api.must("PATCH", f"{GROUP}/deviceclasses/vpu", {"spec": {"extendedResourceName": "example.com/vpu"}})
+placed("a pod takes half of a node's devices", requesting_pod("half", {"example.com/vpu": 10}, nodeSelector={"name": "n1"}), "n1", 10)
+placed("and one a few of another's", requesting_pod("few", {"example.com/vpu": 2}, nodeSelector={"name": "n2"}), "n2", 2)
+for i in range(7):
+    placed("MostAllocated chooses the fuller node", requesting_pod(f"packed-{i}", {"example.com/vpu": 1}, schedulerName="packing"), "n1", 1)
+
 # --- quotas ---
 NAMES = ("npu.deviceclass.resource.k8s.io/devices", "requests.example.com/npu", f"requests.{OF_CLASS}npu")
 
