@@ -39,6 +39,10 @@ bool schema_decode(const struct schema_type *t, cJSON *object, struct strict_err
 bool schema_decode_unstructured(const struct schema_type *t, cJSON *object,
                                 struct strict_errors *strict, struct error **err);
 
+/* In a request, `managedFields: []` means the same as `[{}]`, but decoding would drop it. This
+ * replaces the first form by the second. */
+void schema_keep_managers_reset(cJSON *object);
+
 /* The whole way of a request's body: parses, checks apiVersion and kind against t (kind may be
  * absent in the body: then it is set), decodes, and judges strict errors by fv: Strict fails, Warn
  * calls warn(ctx, text) for each. Errors are 400 BadRequest with Kubernetes' text. */

@@ -143,11 +143,19 @@ bool strict_errors_report(const struct schema_type *t, const struct strict_error
     return true;
 }
 
+void schema_keep_managers_reset(cJSON *object)
+{
+    cJSON *list = json_path(object, "metadata.managedFields");
+    if (cJSON_IsArray(list) && !list->child)
+        cJSON_AddItemToArray(list, cJSON_CreateObject());
+}
+
 static bool decode_checked(const struct schema_type *t, cJSON *o, enum field_validation fv,
                            void (*warn)(void *, const char *), void *ctx, struct error **err)
 {
     cleanup_strict_errors struct strict_errors strict = {0};
     cleanup_error struct error *e = NULL;
+    schema_keep_managers_reset(o);
     if (!schema_decode(t, o, fv == FIELD_VALIDATION_IGNORE ? NULL : &strict, &e)) {
         bad_request(err, t->name, t, error_message(e));
         return false;

@@ -432,6 +432,7 @@ static char *decode_patched(struct write *w, const struct schema_type *type, cJS
                             enum patch_kind kind, struct strict_errors *strict)
 {
     cleanup_error struct error *why = NULL;
+    schema_keep_managers_reset(object);
     bool decoded = kind == PATCH_STRATEGIC ? schema_decode_unstructured(type, object, strict, &why)
                                            : schema_decode(type, object, strict, &why);
     if (!decoded)

@@ -174,6 +174,9 @@ condition() { printf '{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"n
 apply s1 $D/w/status "$(condition Foo)" >/dev/null
 check_equal "status is merged by key" 'Foo Bar' "$(apply s2 $D/w/status "$(condition Bar)" | jq -r '[.status.conditions[].type] | join(" ")')"
 check_equal "with owners of its own" 'one Apply null, s1 Apply status, s2 Apply status, three Update scale' "$(owners)"
+cleared() { c "$1" "$D/w?dryRun=All" -H "$2" -d "$3" | jq -c '[.kind, .metadata.managedFields]'; }
+check_equal "a patch with empty managedFields clears them" '["Deployment",null]' "$(cleared PATCH "$MERGE" '{"metadata":{"managedFields":[]}}')"
+check_equal "and so does an update" '["Deployment",null]' "$(cleared PUT 'Content-Type: application/json' "$(with '.metadata.managedFields = []')")"
 T='failed to create typed patch object (default/w; apps/v1, Kind=Deployment): '
 check_equal "a field that is none" "500 null $T.spec.foo: field not declared in schema" "$(apply one $D/w "$(with '.spec.foo = 1')" | jq -r '"\(.code) \(.reason) \(.message)"')"
 check_equal "a value of another type" "$T.spec.replicas: expected numeric (int or float), got string" "$(apply one $D/w "$(with '.spec.replicas = "two"')" | jq -r .message)"
