@@ -14,6 +14,7 @@
 #include "apiserver/auth/token.h"
 #include "apiserver/kinds/core/cidr.h"
 #include "apiserver/kinds/core/services.h"
+#include "apiserver/server/identity.h"
 #include "apiserver/server/server.h"
 #include "apiserver/storage/keys.h"
 #include "apiserver/write/write.h"
@@ -319,6 +320,8 @@ static void *keep_bootstrap_objects(void *arg)
 {
     (void)arg;
     while (retry_until_done(sync_bootstrap_objects)) {
+        if (self.config->endpoint_address)
+            identity_keep(self.storage);
         time_sleep_ms(RENEW_MS);
         rbac_remove_surplus(self.storage, self.config->endpoint_address);
     }
