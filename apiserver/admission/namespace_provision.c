@@ -1,5 +1,6 @@
 /* NamespaceAutoProvision: the first object in a namespace creates that namespace. */
 #include "apiserver/admission/builtin.h"
+#include "apiserver/admission/own_writes.h"
 #include "apiserver/kinds/strategy.h"
 #include "apiserver/object/validate.h"
 #include "common/base/mem.h"
@@ -34,30 +35,12 @@ static bool admit_namespace(struct admission_request *creation, struct error **e
            admission_validate(creation, err);
 }
 
-/* Policies and webhooks see it as a request of the apiserver itself. */
 static void create_namespace(const struct admission_request *a, struct error **err)
 {
-    static char *groups[] = {"system:masters", "system:authenticated", NULL};
-    static const struct api_user apiserver = {
-        .name = "system:apiserver", .uid = "", .groups = groups};
     const struct resource *r = resource_find("", "v1", "namespaces");
     cleanup_json cJSON *ns = namespace_new(a->ns);
-    cleanup_admission struct admission_request creation = {
-        .operation = ADMISSION_CREATE,
-        .r = r,
-        .ns = "",
-        .name = a->ns,
-        .sub = "",
-        .type = r->type,
-        .object = ns,
-        .user = &apiserver,
-        .storage = a->storage,
-        .make_options = a->make_options,
-        .warn = a->warn,
-        .annotate = a->annotate,
-        .deadline_ms = a->deadline_ms,
-        .ctx = a->ctx,
-    };
+    cleanup_admission struct admission_request creation = own_write_request(a, r, ns, NULL);
+    creation.name = a->ns;
     if (admit_namespace(&creation, err))
         stored_unref(storage_create(a->storage, r, ns, NULL, NULL, 0, err));
 }

@@ -1,8 +1,8 @@
 /* OwnerReferencesPermissionEnforcement. The garbage collector deletes an object whose owners are
  * gone, so changing the owners needs the permission to delete it. blockOwnerDeletion delays the
  * owner's deletion, so setting it needs the permission to update the owner's finalizers. */
-#include "apiserver/admission/owner_references.h"
 #include "apiserver/admission/builtin.h"
+#include "apiserver/admission/remote_kinds.h"
 #include "apiserver/auth/auth.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
@@ -13,13 +13,6 @@
 #define CANNOT_BLOCK                                                                               \
     "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set "       \
     "finalizers on"
-
-static remote_discovery_fn *discover_remote;
-
-void owner_references_set_discovery(remote_discovery_fn *discover)
-{
-    discover_remote = discover;
-}
 
 static bool require_permission(const struct admission_request *a, struct auth_attributes asked,
                                const char *refusal, struct error **err)
@@ -61,47 +54,26 @@ static bool may_block_anything(const struct admission_request *a)
     return require_permission(a, asked, CANNOT_BLOCK, NULL);
 }
 
-/* NULL if the owner's kind is not served. The caller frees the result. */
-static char *find_plural(const cJSON *owner, bool *namespaced)
-{
-    cleanup_resource_list const struct resource_list *served = resource_all();
-    const struct resource *local = resource_of_reference(served, owner);
-    if (local) {
-        *namespaced = local->namespaced;
-        return mem_strdup(local->plural);
-    }
-    cleanup_free char *text =
-        discover_remote ? discover_remote(json_str_or(owner, "apiVersion", "")) : NULL;
-    cleanup_json cJSON *resources = text ? json_parse(text, strlen(text), NULL) : NULL;
-    const cJSON *remote;
-    cJSON_ArrayForEach (remote, resources)
-        if (json_equal(json_path(remote, "responseKind.kind"), json_get(owner, "kind"))) {
-            *namespaced = same_text(json_str_or(remote, "scope", ""), "Namespaced");
-            return mem_strdup(json_str(remote, "resource"));
-        }
-    return NULL;
-}
-
 static bool may_block(const struct admission_request *a, const cJSON *owner, struct error **err)
 {
     const char *api_version = json_str_or(owner, "apiVersion", "");
-    const char *kind = json_str_or(owner, "kind", ""), *slash = strchr(api_version, '/');
-    bool namespaced = false;
-    cleanup_free char *plural = find_plural(owner, &namespaced);
-    if (!plural) {
+    const char *kind = json_str_or(owner, "kind", "");
+    cleanup_resource_list const struct resource_list *served = resource_all();
+    cleanup_arena struct arena arena = {0};
+    const struct resource *r = remote_kinds_resolve(&arena, served, owner);
+    if (!r) {
         cleanup_free char *why = mem_printf(
             "cannot set blockOwnerDeletion in this case because cannot find RESTMapping for "
             "APIVersion %s Kind %s: no matches for kind \"%s\" in version \"%s\"",
             api_version, kind, kind, api_version);
         return admission_refuse(a, why, err);
     }
-    cleanup_free char *group = mem_strndup(api_version, slash ? (size_t)(slash - api_version) : 0);
     const struct auth_attributes asked = {.verb = "update",
-                                          .group = group,
-                                          .version = slash ? slash + 1 : api_version,
-                                          .resource = plural,
+                                          .group = r->group,
+                                          .version = r->version,
+                                          .resource = r->plural,
                                           .subresource = "finalizers",
-                                          .ns = namespaced ? a->ns : "",
+                                          .ns = r->namespaced ? a->ns : "",
                                           .name = json_str_or(owner, "name", "")};
     return require_permission(a, asked, CANNOT_BLOCK, err);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "apiserver/admission/builtin.h"
 #include "apiserver/admission/policy.h"
+#include "apiserver/admission/remote_kinds.h"
 #include "apiserver/auth/auth.h"
 #include "apiserver/schema/field_errors.h"
 #include "common/json/json.h"
@@ -37,8 +38,9 @@ static void authorize_param_kind(const struct admission_request *a,
                                  const struct resource_list *served, struct field_errors *e)
 {
     const cJSON *kind = json_path(a->object, "spec.paramKind");
+    cleanup_arena struct arena arena = {0};
     if (!kind || is_unchanged(a, "spec.paramKind") ||
-        may_get(a->user, resource_of_reference(served, kind), "*", "*"))
+        may_get(a->user, remote_kinds_resolve(&arena, served, kind), "*", "*"))
         return;
     field_forbidden(e, PATH_CHILD(PATH_ROOT("spec"), "paramKind"),
                     "user %s must have \"get\" permission on all objects of the referenced "
@@ -60,7 +62,9 @@ static void authorize_param_ref(const struct admission_request *a,
     cleanup_stored struct stored *s =
         storage_get(a->storage, resource_find(POLICY_GROUP, "v1", plural), "", name, NULL);
     cleanup_json cJSON *policy = s ? json_parse(s->json, s->len, NULL) : NULL;
-    const struct resource *r = resource_of_reference(served, json_path(policy, "spec.paramKind"));
+    cleanup_arena struct arena arena = {0};
+    const struct resource *r =
+        remote_kinds_resolve(&arena, served, json_path(policy, "spec.paramKind"));
     if (may_get(a->user, r, json_str_or(ref, "namespace", "*"), json_str_or(ref, "name", "*")))
         return;
     const struct field_path *at = PATH_CHILD(PATH_ROOT("spec"), "paramRef");

@@ -1,6 +1,7 @@
 /* Which policies a write concerns, through which bindings and with which parameters. */
 #include <string.h>
 #include "apiserver/admission/policy.h"
+#include "apiserver/admission/remote_kinds.h"
 #include "apiserver/apply/unparsed.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -50,7 +51,8 @@ static void match_policy(struct admission_request *a, const struct policy *p,
     struct invocation v = {.policy = p};
     if (match_request(&p->match, a, out->served, &v.shown, &why) && !v.shown)
         return;
-    const struct resource *params = resource_of_reference(out->served, p->param_kind);
+    cleanup_arena struct arena arena = {0};
+    const struct resource *params = remote_kinds_resolve(&arena, out->served, p->param_kind);
     if (!why && p->param_kind && !params) {
         const char *version = json_str_or(p->param_kind, "apiVersion", "");
         error_setf(&why, "failed to find resource referenced by paramKind: '%s%s, Kind=%s'",

@@ -1,7 +1,9 @@
-/* The objects that a binding gives its policy as parameters, from the watch cache. */
+/* The objects that a binding gives its policy as parameters, from the watch cache or from an
+ * aggregated API. */
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/admission/policy.h"
+#include "apiserver/admission/remote_kinds.h"
 #include "apiserver/admission/view.h"
 #include "apiserver/storage/deferred.h"
 #include "apiserver/storage/shown.h"
@@ -65,6 +67,18 @@ static bool add_selected(struct storage *storage, const struct resource *r, cons
     return ok;
 }
 
+static bool add_remote(const struct resource *r, const char *ns, const char *name,
+                       const struct label_selector *selector, cJSON *found, struct error **err)
+{
+    cleanup_json cJSON *objects = remote_kinds_list(r, ns, name, err);
+    const cJSON *object;
+    cJSON_ArrayForEach (object, objects)
+        if (*name ||
+            (selector && label_selector_matches(selector, json_path(object, "metadata.labels"))))
+            cJSON_AddItemToArray(found, json_dup(object));
+    return objects != NULL;
+}
+
 bool policy_params_collect(const struct admission_request *a, const struct resource *r,
                            const struct policy_binding *binding, cJSON *found, struct error **err)
 {
@@ -80,8 +94,11 @@ bool policy_params_collect(const struct admission_request *a, const struct resou
                      : "paramRef.namespace must not be provided for a cluster-scoped `paramKind`");
         return false;
     }
-    if (*name ? !add_named(a->storage, r, ns, name, found, err)
-              : !add_selected(a->storage, r, ns, binding->param_selector, found, err))
+    const struct label_selector *selector = binding->param_selector;
+    bool ok = resource_is_remote(r) ? add_remote(r, ns, name, selector, found, err)
+              : *name               ? add_named(a->storage, r, ns, name, found, err)
+                                    : add_selected(a->storage, r, ns, selector, found, err);
+    if (!ok)
         return false;
     if (found->child || strcmp(json_str_or(ref, "parameterNotFoundAction", ""), "Deny") != 0)
         return true;

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/admission/builtin.h"
 #include "apiserver/admission/limited_resources.h"
+#include "apiserver/admission/own_writes.h"
 #include "common/json/json.h"
 #include "common/json/json_index.h"
 #include "common/base/mem.h"
@@ -20,7 +21,8 @@ struct asked {
     cJSON *charges;     /* the name of each quota that has a say -> what is taken from it */
     const cJSON *delta; /* the charge of the quota at hand */
     struct error *error;
-    bool back; /* give back rather than take */
+    bool back;        /* give back rather than take */
+    bool is_admitted; /* the write to the quota at hand */
 };
 
 static __int128 nano_of(const cJSON *amount)
@@ -201,6 +203,13 @@ static bool check_against_quota(void *ctx, const cJSON *quota)
     return has_room(a, quota, &a->error);
 }
 
+static const struct resource *quotas(void)
+{
+    return resource_find("", "v1", "resourcequotas");
+}
+
+/* Admission is not repeated after a conflict, or the calls to a webhook would grow with the square
+ * of the concurrent requests in a namespace. */
 static cJSON *change_quota_usage(void *userdata, cJSON *current, const struct stored *stored,
                                  struct error **err)
 {
@@ -211,6 +220,9 @@ static cJSON *change_quota_usage(void *userdata, cJSON *current, const struct st
     cJSON *quota = json_dup(current);
     quota_sum(json_ensure_object(quota, "status.used"), a->delta, json_path(current, "status.hard"),
               a->back);
+    if (!a->is_admitted && !own_write_admit_status(a->request, quotas(), quota, current, err))
+        json_cleanup(&quota);
+    a->is_admitted = quota != NULL;
     return quota;
 }
 
@@ -220,9 +232,9 @@ static bool take_from(struct asked *a, const cJSON *charge, bool back, struct er
         return true;
     struct storage_update u = {.change = change_quota_usage, .userdata = a, .is_side_effect = true};
     struct error *why = NULL;
-    a->back = back;
+    a->back = a->is_admitted = back;
     a->delta = charge;
-    stored_unref(storage_update(a->request->storage, resource_find("", "v1", "resourcequotas"),
+    stored_unref(storage_update(a->request->storage, quotas(),
                                 a->request->ns, charge->string, &u, &why));
     if (!why || why->code == 404) { /* a quota that has gone limits nothing */
         error_free(why);

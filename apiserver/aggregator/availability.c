@@ -165,6 +165,11 @@ static bool get_document(struct remote_api *r, const struct backend *backend, co
     return false;
 }
 
+bool availability_get(struct remote_api *r, const char *path, cJSON **document, struct error **err)
+{
+    return get_document(r, &r->backend, path, document, err);
+}
+
 /* A server need not have any; what it gave before stays when it fails. */
 static void refresh_openapi(struct remote_api *r, const char *prefix)
 {

@@ -9,6 +9,9 @@ bool apiservice_is_available(const cJSON *apiservice);
 void apiservice_report(struct storage *storage, const cJSON *apiservice, const char *reason,
                        const char *message);
 
+/* Reads a path of the server as system:kube-aggregator. *document stays NULL if it is not JSON. */
+bool availability_get(struct remote_api *r, const char *path, cJSON **document, struct error **err);
+
 /* A thread of its own asks the server again and again, so one that hangs delays no other. */
 bool availability_start(struct remote_api *r);
 void availability_check_now(struct remote_api *r);

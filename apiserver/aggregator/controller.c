@@ -2,10 +2,11 @@
  * the others are kept in line with what this server serves. Admission looks up the kinds of
  * aggregated APIs in the remotes' discovery. */
 #include <string.h>
-#include "apiserver/admission/owner_references.h"
+#include "apiserver/admission/remote_kinds.h"
 #include "apiserver/aggregator/aggregator.h"
 #include "apiserver/aggregator/availability.h"
 #include "apiserver/aggregator/local.h"
+#include "apiserver/outbound/outbound.h"
 #include "apiserver/backend/client_config.h"
 #include "apiserver/storage/follower.h"
 #include "common/program/component.h"
@@ -150,11 +151,25 @@ static char *discover_resources(const char *api_version)
     return remote ? remote_document(remote, REMOTE_RESOURCES) : NULL;
 }
 
+static cJSON *get_from_remote(const char *path, struct error **err)
+{
+    cleanup_remote struct remote_api *remote = remote_find(path);
+    cJSON *document = NULL;
+    if (!remote || !remote->answers) {
+        error_setf(err, "the server of %s is not available", path);
+    } else if (outbound_wait_begin(err)) {
+        if (availability_get(remote, path, &document, err) && !document)
+            error_setf(err, "the response from %s is not JSON", path);
+        outbound_wait_end();
+    }
+    return document;
+}
+
 bool aggregator_start(const struct api_config *config, struct storage *storage, struct error **err)
 {
     self.config = config;
     self.storage = storage;
-    owner_references_set_discovery(discover_resources);
+    remote_kinds_set((struct remote_kinds){discover_resources, get_from_remote});
     sem_init(&self.wake, 0, 0);
     cache_follow(&self.follower, storage_cache(storage, apiservice_resource()), &self.wake);
     sync_apiservices(); /* before the first request: no remote group is ever answered with 404 */

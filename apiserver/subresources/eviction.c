@@ -3,7 +3,7 @@
  * condition DisruptionTarget, and the pod is deleted.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/ */
 #include <string.h>
-#include "apiserver/admission/admission.h"
+#include "apiserver/admission/own_writes.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/write/write.h"
 #include "common/api/conditions.h"
@@ -70,6 +70,7 @@ static char *why_none_allowed(const cJSON *budget, const char *name)
 }
 
 struct take {
+    struct write *w;
     const char *budget, *pod;
     bool dry_run;
 };
@@ -112,6 +113,10 @@ static cJSON *take_disruption(void *userdata, cJSON *current, const struct store
     char now[TIME_TEXT_MAX];
     meta_now(now);
     json_map_set_str(json_ensure_object(budget, "status.disruptedPods"), t->pod, now);
+    cleanup_admission struct admission_request eviction;
+    write_admission(t->w, ADMISSION_CREATE, NULL, NULL, NULL, &eviction);
+    if (!own_write_admit_status(&eviction, budgets(), budget, current, err))
+        json_cleanup(&budget);
     return budget;
 }
 
@@ -243,7 +248,7 @@ static bool evict_guarded(struct write *w, struct delete_options *o, const cJSON
         error_move(err, why);
         return false;
     }
-    struct take t = {.budget = name, .pod = w->name, .dry_run = o->dry_run};
+    struct take t = {.w = w, .budget = name, .pod = w->name, .dry_run = o->dry_run};
     struct storage_update u = {.change = take_disruption, .userdata = &t};
     struct error *why = NULL;
     stored_unref(storage_update(w->req->storage, budgets(), w->ns, name, &u, &why));
@@ -277,6 +282,20 @@ static bool evict_pod(struct write *w, struct delete_options *o, struct error **
     }
 }
 
+/* Validating admission sees a dry run in the deleteOptions too, if there are any. */
+static bool admit_eviction(struct write *w, const struct schema_type *type, cJSON *eviction,
+                           struct error **err)
+{
+    cleanup_admission struct admission_request a;
+    write_admission(w, ADMISSION_CREATE, type, eviction, NULL, &a);
+    if (!admission_mutate(&a, err))
+        return false;
+    if (w->dry_run && json_get(eviction, "deleteOptions") &&
+        !json_path(eviction, "deleteOptions.dryRun"))
+        json_append_str(json_ensure_array(eviction, "deleteOptions.dryRun"), "All");
+    return admission_validate(&a, err);
+}
+
 void pod_evict(struct write *w)
 {
     cleanup_error struct error *err = NULL;
@@ -287,7 +306,7 @@ void pod_evict(struct write *w)
     if (eviction && strcmp(in_body, w->name) != 0)
         api_error_bad_request(&err, "name in URL does not match name in Eviction object");
     if (!eviction || err || !meta_check_namespace(w, eviction, &err) ||
-        !write_admit(w, ADMISSION_CREATE, type, eviction, &err) ||
+        !admit_eviction(w, type, eviction, &err) ||
         !delete_options_from_json(json_get(eviction, "deleteOptions"), &options, &err)) {
         api_reply_error(w->req, err);
         return;

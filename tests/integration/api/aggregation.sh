@@ -72,6 +72,24 @@ check_output "an owner's kind is looked up there" "you can't set finalizers on" 
     -H 'Impersonate-User: system:kube-scheduler' --json '{"involvedObject": {"namespace": "default"}, "metadata": {"name": "owned",
     "ownerReferences": [{"apiVersion": "fish.example/v1", "kind": "Flounder", "name": "flo", "uid": "1", "blockOwnerDeletion": true}]}}'
 
+echo "-- parameters of a policy"
+ADMISSION=admissionregistration.k8s.io/v1
+bind_policy() { # paramRef
+    api_apply /apis/$ADMISSION/validatingadmissionpolicybindings/fish "{apiVersion: $ADMISSION, kind: ValidatingAdmissionPolicyBinding,
+        metadata: {name: fish}, spec: {policyName: fish, validationActions: [Deny], paramRef: {$1, parameterNotFoundAction: Deny}}}"
+}
+new_secret() { api_get '/api/v1/namespaces/default/secrets?dryRun=All' '.message // .kind' --json "{\"metadata\": {\"name\": \"$1\"}}"; }
+api_apply /apis/$ADMISSION/validatingadmissionpolicies/fish "{apiVersion: $ADMISSION, kind: ValidatingAdmissionPolicy, metadata: {name: fish},
+    spec: {paramKind: {apiVersion: fish.example/v1, kind: Flounder}, validations: [{expression: object.metadata.name != params.metadata.name}],
+    matchConstraints: {resourceRules: [{apiGroups: [''], apiVersions: [v1], resources: [secrets], operations: [CREATE]}]}}}"
+bind_policy 'name: flo'
+comes_to "one is read by its name" 'denied request: failed expression' new_secret flo
+check_equal "and lets other objects pass" Secret "$(new_secret other)"
+bind_policy 'selector: {matchLabels: {is: round}}'
+comes_to "a selector may find none" 'no params found' new_secret other
+bind_policy 'selector: {}'
+comes_to "or all" '^Secret$' new_secret other
+
 echo "-- requests"
 check_equal "arrive as they were sent, from the front proxy" "$FISH/flounders?a=%2F hello front-proxy-client" "$(api_get "$FISH/flounders?a=%2F" '"\(.path) \(.body) \(.client)"' -d hello)"
 WHO='.headers | [.["x-remote-user"], .["x-remote-group"], .["x-remote-extra-a%2fb"], .authorization, .["impersonate-user"]]'
@@ -122,6 +140,7 @@ check_equal "every request goes to that one" 200200200200 "$(for _ in 1 2 3 4; d
 control_plane_kill "$SERVER"
 check_equal "a dead server is 503" 503 "$(api_status $FISH/flounders)"
 comes_to "and not available" '^False FailedDiscoveryCheck' available v1.fish.example
+check_output "a policy with its parameters fails closed" 'denied request: failed to configure binding' new_secret other
 check "kubectl goes on with the rest" k get namespaces
 check_equal "the other conditions stay" '["Available","Replaced","Patched"]' "$(api_get $SERVICES/v1.fish.example '[.status.conditions[].type]')"
 api_status "$SERVICES?labelSelector=is=fish" -X DELETE >/dev/null

@@ -8,6 +8,8 @@ from session import Player
 
 ONLY_USERS_WRITE = {"ConfigMap", "Secret", "Widget"}
 RACY = {"Event", "Lease", "Endpoints", "EndpointSlice", "ControllerRevision", "ResourceQuota"}
+# The Job controller removes it while the garbage collector deletes the pod.
+RACY_FINALIZERS = {"batch.kubernetes.io/job-tracking"}
 
 
 def state_of(thing):
@@ -16,7 +18,7 @@ def state_of(thing):
     has_generation = "generation" in metadata and not (thing["kind"] == "ReplicaSet" and metadata.get("ownerReferences"))
     return " ".join([*[f"generation={metadata.get('generation')}"] * has_generation,
                      *[f"deleting={metadata.get('deletionGracePeriodSeconds')}"] * ("deletionTimestamp" in metadata),
-                     *sorted(at(thing, "metadata.finalizers", []))])
+                     *sorted(set(at(thing, "metadata.finalizers", [])) - RACY_FINALIZERS)])
 
 
 class Watcher(Player):
