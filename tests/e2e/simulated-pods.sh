@@ -68,13 +68,13 @@ on_both patch pod gated --subresource=status -p '{"status": {"conditions": [{"ty
 on_both patch pod marked --subresource=status -p '{"status": {"phase": "Failed"}}'
 on_both patch pod deadline -p '{"spec": {"activeDeadlineSeconds": 1}}'
 on_both patch pod plain --subresource=resize -p '{"spec": {"containers": [{"name": "app", "resources": {"requests": {"cpu": "20m"}}}]}}'
-on_both set image pod/new-image app=Capital
 on_both debug debugged --quiet --profile=general --image="$BUSYBOX" --container=debugger -- sh -c 'trap "exit 0" TERM; sleep 9999 & wait'
 on_both delete pod deleted killed --wait=false
 compare gated Running "its readiness gate opens"
 compare marked Completed "it is marked as Failed"
 compare deadline 'Completed|DeadlineExceeded' "its deadline passes"
 compare plain Running "it is resized"
+on_both set image pod/new-image app=Capital
 compare new-image InvalidImageName "its image changes"
 compare debugged Running "it gets an ephemeral container"
 compare deleted Completed "it is deleted"

@@ -6,7 +6,9 @@ def general:
 {
     status: (.items[] | select(.kind == "Pod" and .metadata.name == $name) | .status | .conditions |= sort_by(.type)),
     # Simulated nodes post no Events about resizing, and a real one may have to wait for its network.
+    # As in Kubernetes, a real restart whose image fails alternates with a back-off. A simulated one stays with the image's error.
     events: [.items[] | select(.involvedObject.name == $name and .source.component == "kubelet" and (.reason | test("^(Resize|Network)") | not))
+        | select($name != "new-image" or .reason != "BackOff")
         | select(.message | test("kube-api-access") | not) | "\(.type) \(.reason) \(.involvedObject.fieldPath): \(.message | general)"] | unique
 }
 | walk(if type == "string" then general
