@@ -1,0 +1,1 @@
+../node-image/root/usr/local/lib/skiff-node/unreachable-hosts.lua
