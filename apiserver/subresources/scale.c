@@ -123,6 +123,7 @@ static void take_scale(const struct resource *r, cJSON *object, const cJSON *sca
 {
     const char *path = r->scale_spec;
     json_set_int(object, path ? path : "spec.replicas", json_int(scale, "spec.replicas", 0));
+    copy_field(object, scale, "metadata.resourceVersion");
 }
 
 static void get_scale(struct write *w)

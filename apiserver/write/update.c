@@ -36,6 +36,11 @@ static cJSON *confine_update(const struct update *u, cJSON *object, const cJSON 
 {
     const struct resource *r = u->w->r;
     const struct subresource *sub = resource_subresource(r, u->sub);
+    if (subresource_is_status(sub) && schema_is_custom(r->type)) { /* ignored, not refused */
+        copy_field(object, old, "metadata.uid");
+        copy_field(object, old, "metadata.deletionTimestamp");
+        copy_field(object, old, "metadata.deletionGracePeriodSeconds");
+    }
     if (sub && sub->confine)
         return sub->confine(r, object, old);
     if (r->has_status)
