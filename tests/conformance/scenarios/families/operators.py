@@ -76,7 +76,9 @@ class Subject:
         return self.send("PATCH", "", self.whole(**self.random.choice(METADATA)), type="apply")
 
     def scale(self):
-        body = {"apiVersion": "autoscaling/v1", "kind": "Scale", "spec": self.random.choice([{}, {"replicas": 0}, {"replicas": 3}]),
+        # Kubernetes writes a custom resource even for a Scale that changes nothing, because its managedFields lose their times.
+        specs = [{"replicas": 0}, {"replicas": 3}, *[{}] * (self.kind == "Deployment")]
+        body = {"apiVersion": "autoscaling/v1", "kind": "Scale", "spec": self.random.choice(specs),
                 "metadata": {"name": "a", **self.random.choice([{}, {}, {"resourceVersion": "1"}, {"uid": "other"}])}}
         # Kubernetes 1.34 fails with 500 when a custom resource's Scale is applied twice.
         applies = [self.send("PATCH", "/scale", body, type="apply", query="force=true")] * (self.kind == "Deployment")

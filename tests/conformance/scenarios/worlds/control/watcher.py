@@ -8,8 +8,8 @@ from session import Player
 
 ONLY_USERS_WRITE = {"ConfigMap", "Secret", "Widget"}
 RACY = {"Event", "Lease", "Endpoints", "EndpointSlice", "ControllerRevision", "ResourceQuota"}
-# The Job controller removes it while the garbage collector deletes the pod.
-RACY_FINALIZERS = {"batch.kubernetes.io/job-tracking"}
+# Controllers remove these from a pod while others delete it.
+RACY_FINALIZERS = {"Pod": {"batch.kubernetes.io/job-tracking", "foregroundDeletion", "orphan"}}
 
 
 def state_of(thing):
@@ -18,7 +18,7 @@ def state_of(thing):
     has_generation = "generation" in metadata and not (thing["kind"] == "ReplicaSet" and metadata.get("ownerReferences"))
     return " ".join([*[f"generation={metadata.get('generation')}"] * has_generation,
                      *[f"deleting={metadata.get('deletionGracePeriodSeconds')}"] * ("deletionTimestamp" in metadata),
-                     *sorted(set(at(thing, "metadata.finalizers", [])) - RACY_FINALIZERS)])
+                     *sorted(set(at(thing, "metadata.finalizers", [])) - RACY_FINALIZERS.get(thing["kind"], set()))])
 
 
 class Watcher(Player):

@@ -48,6 +48,21 @@ def describe(request):
                      f"{request['kind']['version']}.{request['kind']['kind']}", "named" if request.get("name") else "unnamed"])
 
 
+def is_incidental(request):
+    """Events; a status that races with a deletion; and what Kubernetes' StatefulSet controller writes even if nothing changes."""
+    resource = request["resource"]["resource"]
+    if request["userInfo"]["username"].endswith(":statefulset-controller") and request["operation"] == "UPDATE":
+        if resource in ("pods", "persistentvolumeclaims"):
+            return True
+    return resource == "events" or bool(request.get("subResource") == "status" and at(request, "oldObject.metadata.deletionTimestamp"))
+
+
+def without_repetition(calls):
+    """Kubernetes repeats an update of a claim that changes nothing, if the claim is stored without its default phase."""
+    is_claim_update = all(describe(request).startswith("UPDATE persistentvolumeclaims") for _, request in calls)
+    return calls[:2] if is_claim_update and [stage for stage, _ in calls] == [*STAGES, *STAGES] else calls
+
+
 class Reviews(Handler):
     def do_POST(self):
         review = self.read_json()
@@ -108,10 +123,10 @@ class Webhooks(Player):
 
     def observe(self):
         calls = [(stage, request) for step, stage, request in list(self.calls) if step == self.session.step > 0]
-        entries = self.operator_calls(call for call in calls if call[1]["userInfo"]["username"] == OPERATOR)
+        entries = self.operator_calls(without_repetition([call for call in calls if call[1]["userInfo"]["username"] == OPERATOR]))
         for stage, request in calls:
             user = request["userInfo"]["username"]
-            if stage == "mutating" and user.startswith("system:") and request["resource"]["resource"] != "events":
+            if stage == "mutating" and user.startswith("system:") and not is_incidental(request):
                 policy = at(request, "options.propagationPolicy", "").replace("Background", "")  # the default
                 entries.setdefault(f"Requests/{user.rpartition(':')[2]}", {})[f"{describe(request)} {policy}".strip()] = True
         return entries
