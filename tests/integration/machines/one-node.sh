@@ -30,7 +30,8 @@ power_on one
 comes_to "the pod is back a day later" '^started preStop flushed started$' diary one slow
 recovers "and ready" k wait pod/slow --for=condition=Ready --timeout=2s
 check_empty "it is not being evicted" k get pod slow -o 'jsonpath={.metadata.deletionTimestamp}'
-check_output "the other does not count as a success" '^Failed Terminated$' k get pod once -o 'jsonpath={.status.phase} {.status.reason}'
+check_output "the other has exited with 0, and says why it was ended" '^Succeeded TerminationByKubelet$' \
+    k get pod once -o 'jsonpath={.status.phase} {.status.conditions[?(@.type=="DisruptionTarget")].reason}'
 shift_clock 0 one
 
 echo "-- virtual addresses"
