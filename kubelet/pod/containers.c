@@ -231,12 +231,17 @@ static void wait_for_attach_limit(struct pod *p, const struct kube_object *o, co
 
 enum { FAILED_TURN_MS = 10000 }; /* after which Kubernetes repeats a failed sync */
 
-/* A restart whose pull fails uses up its turn, so the pull's reason alternates with CrashLoopBackOff until the longest back-off has
- * passed since the container's end. */
-static bool shows_failed_pull(struct pod *p, const struct pod_container_state *s, int64_t ended_ms, int64_t now)
+static bool image_has_failed(const struct image_state *image)
 {
-    if (!s->image.pull_error || now - ended_ms >= container_backoff.max_ms)
-        return s->image.pull_error != NULL;
+    return image->pull_error || image->reason;
+}
+
+/* A restart whose image fails uses up its turn, so the image's reason alternates with CrashLoopBackOff until the longest back-off has
+ * passed since the container's end. */
+static bool shows_failed_image(struct pod *p, const struct pod_container_state *s, int64_t ended_ms, int64_t now)
+{
+    if (!image_has_failed(&s->image) || now - ended_ms >= container_backoff.max_ms)
+        return image_has_failed(&s->image);
     int64_t shown_ms = llabs(now - (s->turn_ms > s->image.failed_ms ? s->turn_ms : s->image.failed_ms));
     if (shown_ms < FAILED_TURN_MS)
         pod_wake_after(p, FAILED_TURN_MS - shown_ms);
@@ -250,11 +255,11 @@ static bool restart_waits(struct pod *p, const struct kube_object *o, struct pod
     int64_t now = time_now_micros() / 1000, ended_ms = ended->finished_at / 1000000, remaining = 0;
     if (ended_ms <= 0)
         ended_ms = ended->created_at / 1000000;
-    if (s->has_turn || s->image.pulling || s->image.ref || shows_failed_pull(p, s, ended_ms, now))
+    if (s->has_turn || s->image.pulling || s->image.ref || shows_failed_image(p, s, ended_ms, now))
         return false; /* it was its turn already */
     if (!backoff_active(&s->restart_backoff, container_backoff, ended_ms, now, &remaining)) {
         s->turn_ms = now;
-        if (s->image.pull_error)
+        if (image_has_failed(&s->image))
             pod_wake_after(p, FAILED_TURN_MS);
         backoff_next(&s->restart_backoff, container_backoff, ended_ms, now);
         int64_t max_ms = p->kubelet->max_restart_delay_ms;
