@@ -1,1 +1,0 @@
-../node-image/root/usr/local/lib/skiff-node/unreachable-hosts.lua
