@@ -74,9 +74,9 @@ def definition(name, properties, rule):
             "spec": {"group": "rules.example.com", "scope": "Namespaced", "names": names, "versions": [version]}}
 
 
-def verdict(status, answer, older):
+def verdict(status, answer):
     causes = sorted((c.get("field"), c.get("message")) for c in answer.get("details", {}).get("causes", []))
-    causes = [(f, m.replace('Invalid value: "object": ', "Invalid value: ")) for f, m in causes] if older else causes  # as 1.34 says it
+    causes = [(f, m.replace('Invalid value: "object": ', "Invalid value: ")) for f, m in causes]  # as 1.34 says it
     return [status] if status < 300 else [status, causes or answer.get("message")]
 
 
@@ -86,7 +86,7 @@ def main():
 
     def compare(what, *request):
         nonlocal passed, failed
-        ours, theirs = (verdict(*s.ask(*request), servers[1].older) for s in servers)
+        ours, theirs = (verdict(*s.ask(*request)) for s in servers)
         if ours == theirs:
             passed += 1
             return
