@@ -18,7 +18,7 @@
 enum { DURATION_SECONDS = 3600, RENEW_MS = 60000, NAME_BITS = 128 };
 
 static struct {
-    char host[HOST_NAME_MAX + 1], run[37];
+    char host[HOST_NAME_MAX + 1];
     int64_t due_ms;
 } self;
 
@@ -49,10 +49,7 @@ static cJSON *renewed(void *userdata, cJSON *current, const struct stored *store
     cJSON *lease = json_dup(current), *labels = json_ensure_object(lease, "metadata.labels");
     json_map_set_str(labels, LABEL, COMPONENT);
     json_map_set_str(labels, "kubernetes.io/hostname", self.host);
-    cleanup_free char *holder =
-        mem_printf("%s_%s", json_str_or(lease, "metadata.name", ""), self.run);
     char now[TIME_TEXT_MAX];
-    json_set_str(lease, "spec.holderIdentity", holder);
     json_set_int(lease, "spec.leaseDurationSeconds", DURATION_SECONDS);
     json_set_str(lease, "spec.renewTime", time_format_micro(time_now_micros(), now));
     return lease;
@@ -69,6 +66,10 @@ static void renew(struct storage *storage, const struct resource *leases, struct
     error_cleanup(err);
     cleanup_json cJSON *empty =
         meta_new_object("coordination.k8s.io/v1", "Lease", NAMESPACE, name.data);
+    char uuid[37];
+    meta_uuid(uuid);
+    cleanup_free char *holder = mem_printf("%s_%s", name.data, uuid);
+    json_set_str(empty, "spec.holderIdentity", holder);
     cleanup_json cJSON *lease = renewed(NULL, empty, NULL, NULL);
     stored_unref(storage_create(storage, leases, lease, NULL, NULL, 0, err));
 }
@@ -100,10 +101,8 @@ void identity_keep(struct storage *storage)
 {
     if (!feature_enabled(FEATURE_APIServerIdentity) || time_monotonic_ms() < self.due_ms)
         return;
-    if (!*self.run) {
-        meta_uuid(self.run);
+    if (!*self.host)
         gethostname(self.host, sizeof self.host - 1);
-    }
     const struct resource *leases = resource_find("coordination.k8s.io", "v1", "leases");
     cleanup_error struct error *failure = NULL;
     renew(storage, leases, &failure);

@@ -14,7 +14,7 @@ control_plane_apiserver 0
 LEASES=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases LABEL=apiserver.kubernetes.io/identity
 NAME=apiserver-lgabes5ywnaqeagh5dny4zlzs4
 identities() { api_get "$LEASES?labelSelector=$LABEL=kube-apiserver" "[.items[] | $1] | join(\" \")"; }
-holder() { api_get "$LEASES/$NAME" .spec.holderIdentity; }
+spec() { api_get "$LEASES/$NAME" ".spec.$1"; }
 lease() { # name, labels, time of renewal
     api_apply "$LEASES/$1" "{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: $1, labels: {$2}},
         spec: {leaseDurationSeconds: 3600, renewTime: '$(date -ud "$3" +%FT%T.000000Z)'}}"
@@ -22,7 +22,7 @@ lease() { # name, labels, time of renewal
 
 comes_to "the apiserver has a Lease with Kubernetes' name for its host" "^$NAME node-1 3600$" \
     identities '.metadata.name, .metadata.labels["kubernetes.io/hostname"], .spec.leaseDurationSeconds'
-before=$(holder)
+before=$(spec holderIdentity) renewed=$(spec renewTime)
 lease expired "$LABEL: kube-apiserver" '-2 hours'
 lease recent "$LABEL: kube-apiserver" '-30 minutes'
 lease other '' '-2 hours'
@@ -30,5 +30,6 @@ control_plane_kill "${CP_APISERVER[0]}"
 control_plane_apiserver 0
 comes_to "after a restart, only the expired Lease of an apiserver is gone" "^$NAME other recent$" \
     api_get $LEASES '[.items[].metadata.name] | join(" ")'
-check "and its own has a new holder" test "$(holder)" != "$before"
+comes_to "and its own is renewed and keeps its holder" "^true $before$" \
+    api_get "$LEASES/$NAME" "\"\\(.spec.renewTime != \"$renewed\") \\(.spec.holderIdentity)\""
 finish
