@@ -106,6 +106,13 @@ void warnings_find(const struct resource *resource, const cJSON *object, const c
         warning_visit(&w, object, NULL, template, warn_of_pod_template);
 }
 
+/* Kubernetes names the list's entry here, not its field. */
+static void warn_of_ingress_point(const struct warner *w, const cJSON *point,
+                                  const struct field_path *path)
+{
+    warn_of_address(w, json_get(point, "ip"), path);
+}
+
 void warnings_find_in_status(const struct resource *resource, const cJSON *object,
                              void (*warn)(void *context, const char *text), void *context)
 {
@@ -113,7 +120,7 @@ void warnings_find_in_status(const struct resource *resource, const cJSON *objec
     if (resource_is_pod(resource))
         warning_visit(&w, object, NULL, "status.podIPs|hostIPs.*.ip", warn_of_address);
     else if (!resource->origin && one_of(resource->kind, "Ingress,Service"))
-        warning_visit(&w, object, NULL, "status.loadBalancer.ingress.*.ip", warn_of_address);
+        warning_visit(&w, object, NULL, "status.loadBalancer.ingress.*", warn_of_ingress_point);
 }
 
 void warnings_find_unprepared(const struct resource *resource, const cJSON *object,
