@@ -121,6 +121,17 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         workqueue_add(c->queue, new_object->key);
 }
 
+static cJSON *no_execute_taints(const struct kube_object *node)
+{
+    cJSON *found = cJSON_CreateArray();
+    const cJSON *taint;
+    cJSON_ArrayForEach (taint, json_path(node ? node->json : NULL, "spec.taints")) {
+        if (strcmp(json_str_or(taint, "effect", ""), "NoExecute") == 0)
+            cJSON_AddItemToArray(found, json_dup(taint));
+    }
+    return found;
+}
+
 static void on_node(void *userdata, enum informer_event event, const struct kube_object *old,
                     const struct kube_object *new_object)
 {
@@ -128,10 +139,8 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
     struct taint_eviction *s = c->state;
     if (event == INFORMER_DELETED)
         return;
-    const cJSON *before = old ? json_path(old->json, "spec.taints") : NULL,
-                *after = json_path(new_object->json, "spec.taints");
-    if (before == after || (before && after && json_equal(before, after)) ||
-        (!has_no_execute_taint(before) && !has_no_execute_taint(after)))
+    cleanup_json cJSON *before = no_execute_taints(old), *after = no_execute_taints(new_object);
+    if (json_equal(before, after))
         return;
     cleanup_objects struct kube_object_list pods = {0};
     informer_by_index(s->pods, "node", new_object->name, &pods);
