@@ -173,6 +173,13 @@ bool pod_ready(const cJSON *pod)
     return condition_is(pod, "Ready", "True");
 }
 
+bool pod_marked_for_deletion(const cJSON *pod)
+{
+    const cJSON *c = condition_of(pod, "DisruptionTarget");
+    return strcmp(json_str_or(c, "status", ""), "True") == 0 &&
+           strcmp(json_str_or(c, "reason", ""), "TerminationByKubelet") != 0;
+}
+
 int64_t pod_available_in(const cJSON *pod, int64_t min_ready_seconds, int64_t now)
 {
     const cJSON *c = condition_of(pod, "Ready");

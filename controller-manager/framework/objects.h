@@ -49,6 +49,8 @@ const char *pod_phase(const cJSON *pod);
 bool pod_terminal(const cJSON *pod); /* Succeeded or Failed */
 bool pod_active(const cJSON *pod);   /* neither terminal nor being deleted */
 bool pod_ready(const cJSON *pod);
+/* Does it have DisruptionTarget from someone who deletes it next? A kubelet only stops it. */
+bool pod_marked_for_deletion(const cJSON *pod);
 /* Ready for at least min_ready_seconds. */
 bool pod_available(const cJSON *pod, int64_t min_ready_seconds, int64_t now);
 /* Seconds until it is available; -1 when it is not ready, 0 when available already. */

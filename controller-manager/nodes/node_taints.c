@@ -87,6 +87,17 @@ bool has_no_execute_taint(const cJSON *taints)
     return false;
 }
 
+cJSON *no_execute_taints(const cJSON *taints)
+{
+    cJSON *found = cJSON_CreateArray();
+    const cJSON *item;
+    cJSON_ArrayForEach (item, taints) {
+        if (strcmp(taint_from_json(item).effect, "NoExecute") == 0)
+            cJSON_AddItemToArray(found, json_dup(item));
+    }
+    return found;
+}
+
 /* As in Kubernetes the first toleration that matches counts. */
 static const cJSON *toleration_of(const cJSON *tolerations, const struct taint *t)
 {

@@ -26,6 +26,8 @@ enum eviction { EVICT_NEVER, EVICT_NOW, EVICT_LATER };
 enum eviction taints_evict(const cJSON *object, const cJSON *tolerations, const cJSON *taints,
                            int64_t seen, int64_t *at);
 bool has_no_execute_taint(const cJSON *taints);
+/* A new array with copies of the NoExecute taints. */
+cJSON *no_execute_taints(const cJSON *taints);
 
 enum zone_state { ZONE_NORMAL, ZONE_PARTIAL_DISRUPTION, ZONE_FULL_DISRUPTION };
 enum zone_state zone_state_of(size_t ready, size_t not_ready, double threshold);

@@ -121,17 +121,6 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         workqueue_add(c->queue, new_object->key);
 }
 
-static cJSON *no_execute_taints(const struct kube_object *node)
-{
-    cJSON *found = cJSON_CreateArray();
-    const cJSON *taint;
-    cJSON_ArrayForEach (taint, json_path(node ? node->json : NULL, "spec.taints")) {
-        if (strcmp(json_str_or(taint, "effect", ""), "NoExecute") == 0)
-            cJSON_AddItemToArray(found, json_dup(taint));
-    }
-    return found;
-}
-
 static void on_node(void *userdata, enum informer_event event, const struct kube_object *old,
                     const struct kube_object *new_object)
 {
@@ -139,7 +128,8 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
     struct taint_eviction *s = c->state;
     if (event == INFORMER_DELETED)
         return;
-    cleanup_json cJSON *before = no_execute_taints(old), *after = no_execute_taints(new_object);
+    cleanup_json cJSON *before = no_execute_taints(old ? json_path(old->json, "spec.taints") : NULL);
+    cleanup_json cJSON *after = no_execute_taints(json_path(new_object->json, "spec.taints"));
     if (json_equal(before, after))
         return;
     cleanup_objects struct kube_object_list pods = {0};

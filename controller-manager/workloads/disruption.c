@@ -428,10 +428,8 @@ const struct controller_type disruption_controller = {.name = "disruption-contro
 /* A kubelet may take any time to stop a pod, so its condition is never stale. */
 static bool is_target(const cJSON *pod, int64_t *since)
 {
-    const cJSON *c = condition_of(pod, "DisruptionTarget");
-    *since = json_time(c, "lastTransitionTime", 0);
-    return c && !strcmp(json_str_or(c, "status", ""), "True") && !meta_deleting(pod) &&
-           !pod_terminal(pod) && strcmp(json_str_or(c, "reason", ""), "TerminationByKubelet") != 0;
+    *since = json_time(condition_of(pod, "DisruptionTarget"), "lastTransitionTime", 0);
+    return pod_marked_for_deletion(pod) && pod_active(pod);
 }
 
 static bool reconcile_stale(struct controller *c, const char *key, struct error **err)

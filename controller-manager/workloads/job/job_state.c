@@ -56,15 +56,6 @@ static void note_recorded_uids(struct strmap *records, const cJSON *uids, enum p
     }
 }
 
-/* An eviction marks a pod that was counted long ago just before deleting it, which Kubernetes'
- * controller is too slow to see. A kubelet's mark is different: it comes with the failure. */
-static bool is_marked_for_deletion(const cJSON *pod)
-{
-    const char *reason = json_str_or(condition_of(pod, "DisruptionTarget"), "reason", "");
-    return condition_is(pod, "DisruptionTarget", "True") &&
-           strcmp(reason, "TerminationByKubelet") != 0;
-}
-
 static void read_pod(struct job_state *s, struct job_pod *p, const cJSON *pod,
                      const struct strmap *records)
 {
@@ -80,7 +71,9 @@ static void read_pod(struct job_state *s, struct job_pod *p, const cJSON *pod,
     p->succeeded = well && p->record != RECORDED_FAILED;
     p->failed = !well && (terminal || (deleting && !s->only_failed));
     const cJSON *policy = json_get(s->spec, "podFailurePolicy");
-    bool may_fail_job = p->failed && (p->tracked || !is_marked_for_deletion(pod));
+    /* An eviction marks a pod that was counted long ago just before deleting it, which
+     * Kubernetes' controller is too slow to see. A kubelet's mark comes with the failure. */
+    bool may_fail_job = p->failed && (p->tracked || !pod_marked_for_deletion(pod));
     if (policy && !well)
         p->failure = pod_failure_by_policy(
             policy, pod, may_fail_job && !s->failure_message ? &s->failure_message : NULL);
