@@ -92,8 +92,16 @@ copy_libraries_of() {
             { ldd "$file" 2>/dev/null || true; } | { grep -oE '/[^ ]+' || true; }
         fi
     done | sort -u | while read -r library; do
-        [[ -e $1$library ]] || install -D -m 755 "$SYSROOT$library" "$1$library"
+        [[ -e $1$library ]] || copy_library "$1" "$library"
     done
+}
+
+# copy_library ROOTFS PATH: this machine may find a library through /etc/ld.so.conf, which an image lacks. So one outside the usual
+# directories also gets a link in /usr/lib.
+copy_library() {
+    local link=$1/usr/lib/${2##*/}
+    install -D -m 755 "$SYSROOT$2" "$1$2"
+    [[ $2 =~ ^(/usr)?/lib(64|/[^/]+-linux-gnu)?/[^/]+$ || -e $link || -L $link ]] || { mkdir -p "$1/usr/lib" && ln -s "$2" "$link"; }
 }
 
 # elf_files: reads paths, each ended by a null byte. For each 64-bit ELF program or shared library it prints the path and the dynamic loader
