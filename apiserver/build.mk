@@ -5,7 +5,7 @@ GENOBJ_apiserver += $(BUILD)/obj/gen/apiserver/schema_table.o
 
 $(BUILD)/tools/mkschema: apiserver/tools/mkschema.c
 	@mkdir -p $(@D)
-	$(Q)$(NATIVE_CC) -std=c11 -D_GNU_SOURCE -O1 $(WARN) -o $@ $<
+	$(Q)$(NATIVE_CC) -std=c2x -D_GNU_SOURCE -O1 $(WARN) -o $@ $<
 $(SCHEMA_TABLE): $(BUILD)/tools/mkschema $(SCHEMA_FILES)
 	@mkdir -p $(@D)
 	$(Q)$(BUILD)/tools/mkschema $@ $(SCHEMA_FILES)

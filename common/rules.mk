@@ -94,7 +94,7 @@ WARN   := -Wall -Wextra $(if $(WERROR),-Werror)
 SIGNED_CHAR := $(if $(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),,-fsigned-char)
 # Compiles the tools that the build itself runs; a cross build sets it.
 NATIVE_CC = $(CC)
-CFLAGS_all = -std=c11 -D_GNU_SOURCE $(OPT) $(HARDENING) $(WARN) $(SIGNED_CHAR) $(SANFLAGS) -fPIE -fstack-protector-strong -fvisibility=hidden -pthread \
+CFLAGS_all = -std=c2x -D_GNU_SOURCE $(OPT) $(HARDENING) $(WARN) $(SIGNED_CHAR) $(SANFLAGS) -fPIE -fstack-protector-strong -fvisibility=hidden -pthread \
 	-I. -I$(BUILD)/gen $(if $(LLHTTP),-DHAVE_LLHTTP) $(CPPFLAGS) $(CFLAGS)
 LDFLAGS_all = -pie -Wl,-z,relro,-z,now,-z,noexecstack -Wl,--as-needed,--no-copy-dt-needed-entries $(SANFLAGS) -pthread $(LDFLAGS)
 

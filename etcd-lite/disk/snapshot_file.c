@@ -82,7 +82,8 @@ void snapshot_list_clear(struct snapshot_list *l)
 
 void snapshot_list_encode(const struct snapshot_list *l, struct buf *out)
 {
-    struct list_header h = {.magic = LIST_MAGIC, .version = list_version(l), .count = (uint32_t)l->n};
+    struct list_header h = {.version = list_version(l), .count = (uint32_t)l->n};
+    memcpy(h.magic, LIST_MAGIC, sizeof h.magic);
     h.crc = crc32_zlib(0, l->files, l->n * sizeof(*l->files));
     buf_add(out, &h, sizeof(h));
     if (l->n)

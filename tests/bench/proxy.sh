@@ -7,7 +7,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 libs=$(pkg-config --libs libnftables libmnl libnetfilter_conntrack libcurl libcjson gnutls yaml-0.1 zlib)
 # shellcheck disable=SC2086
-gcc -std=c11 -D_GNU_SOURCE -O2 -Wall -Wextra -I. -Ibuild/gen -o "$work/proxy" tests/bench/proxy.c build/lib/kube-proxy.a \
+gcc -std=c2x -D_GNU_SOURCE -O2 -Wall -Wextra -I. -Ibuild/gen -o "$work/proxy" tests/bench/proxy.c build/lib/kube-proxy.a \
     build/lib/common.a $libs -pthread -lm || exit 1
 echo "kube-proxy, Services x endpoints (goals at 10,000 x 10: whole table 2000 ms, one endpoint 10 ms)"
 printf '%-10s %16s %22s %38s\n' "" "whole table" "one endpoint's change" "a new connection (us)"

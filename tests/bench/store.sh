@@ -60,7 +60,7 @@ stop() {
 rate() { # lua, connections -> "rate p99"
     wrk -t1 -c"$2" -d${SECONDS_EACH}s --timeout 10s --latency -s "$work/$1.lua" http://127.0.0.1:31200 2>/dev/null | awk '/Requests\/sec/{r=$2} $1=="50%"{m=$2} $1=="99%"{p=$2} /Non-2xx/{bad=$0} END{printf "%d (%s, %s)%s", r, m, p, (bad || !r) ? " UNMEASURED" : ""}'
 }
-gcc -O2 -std=c11 -pthread -D_GNU_SOURCE -o "$work/client" tests/bench/store_client.c || exit 1
+gcc -O2 -std=c2x -pthread -D_GNU_SOURCE -o "$work/client" tests/bench/store_client.c || exit 1
 # Whoever answers faster is asked more above, and the faster store waits for the processor more often: here both have the same to do.
 steady() { # puts/s -> "p50, p99"
     or_unmeasured "$(timeout --preserve-status "$SECONDS_EACH" "$work/client" steady 31200 "$1" | awk '{print $2 ", " $3}')"

@@ -12,8 +12,8 @@ KEYS=${BENCH_KEYS:-$(sized 1000000 2000)} BYTES=${BENCH_BYTES:-1024} WATCHERS=$(
 ulimit -n 8192 2>/dev/null
 pids=()
 trap 'kill -9 "${pids[@]}" ${writer:-} 2>/dev/null; wait 2>/dev/null; rm -rf "$work"; remove_groups' EXIT
-gcc -O2 -std=c11 -pthread -D_GNU_SOURCE -o "$work/client" tests/bench/store_client.c || exit 1
-gcc -O2 -std=c11 -D_GNU_SOURCE -o "$work/anonymous_peak" tests/bench/anonymous_peak.c || exit 1
+gcc -O2 -std=c2x -pthread -D_GNU_SOURCE -o "$work/client" tests/bench/store_client.c || exit 1
+gcc -O2 -std=c2x -D_GNU_SOURCE -o "$work/anonymous_peak" tests/bench/anonymous_peak.c || exit 1
 port() { echo $((31300 + 2 * $1)); }
 start_member() { # store, members, number
     local store=$1 count=$2 i=$3 p cluster= k

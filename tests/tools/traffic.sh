@@ -7,7 +7,7 @@ work=
 clients=()
 traffic_begin() {
     work=$(mktemp -d)
-    check "the client is built" gcc -std=c11 -D_GNU_SOURCE -O1 -Wall -Wextra -pthread -o "$work/traffic" tests/e2e/traffic/traffic.c
+    check "the client is built" gcc -std=c2x -D_GNU_SOURCE -O1 -Wall -Wextra -pthread -o "$work/traffic" tests/e2e/traffic/traffic.c
 }
 traffic_end() {
     local name

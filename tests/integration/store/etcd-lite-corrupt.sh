@@ -13,7 +13,7 @@ for i in 1 2 3; do store_start $i "${CHECK[@]}"; done
 check "three members start" eventually 15 healthy 1 2 3
 store_endpoints 1 2 3
 
-gcc -O2 -std=c11 -o "$DIR/damage" tests/tools/damage.c || exit 1
+gcc -O2 -std=c2x -o "$DIR/damage" tests/tools/damage.c || exit 1
 damage() { "$DIR/damage" "${pid[$1]}" "$2" "$3"; } # MEMBER OLD NEW
 # A member may be behind the one that has answered; after a linearizable read it is not.
 catch_up() { local i; for i; do post "$i" kv/range '{"key":"AA=="}' >/dev/null; done; }

@@ -12,8 +12,8 @@ KEYS=${KEYS:-40000} BYTES=1024
 work=$(mktemp -d "${TMPDIR:-/tmp}/store-bounds.XXXXXX")
 declare -A pid=()
 trap 'kill -9 "${pid[@]}" 2>/dev/null; wait 2>/dev/null; [ $FAILED -gt 0 ] && echo "logs are in $work" || rm -rf "$work"' EXIT
-gcc -O2 -std=c11 -pthread -D_GNU_SOURCE -o "$work/client" tests/bench/store_client.c || exit 1
-gcc -O2 -std=c11 -D_GNU_SOURCE -o "$work/anonymous_peak" tests/bench/anonymous_peak.c || exit 1
+gcc -O2 -std=c2x -pthread -D_GNU_SOURCE -o "$work/client" tests/bench/store_client.c || exit 1
+gcc -O2 -std=c2x -D_GNU_SOURCE -o "$work/anonymous_peak" tests/bench/anonymous_peak.c || exit 1
 
 start() { # MEMBER FLAG...
     local i=$1

@@ -1,7 +1,7 @@
 # `make SAN=coverage`: programs and unit tests that count in a file which they share (counters.c).
 BUILD := build/coverage
 OPT := -O0
-# In strict C11, GCC does not replace fork() and exec by versions that reset the counters.
+# In strict ISO C, GCC does not replace fork() and exec by versions that reset the counters.
 SANFLAGS := --coverage -fprofile-update=atomic -fdata-sections
 GENOBJ_common += $(BUILD)/obj/tests/tools/coverage/counters.o
 COVERAGE_LDFLAGS := -Wl,--build-id=sha1,-T,tests/tools/coverage/counters.ld,--undefined=share_counters,--wrap=__gcov_exit
