@@ -19,7 +19,7 @@ judge() { # what it is, command...
     [ $n -gt 1000 ] || fail "$who: the program comes to its end"
 }
 
-if modules=$(tests/tools/npm @kubernetes/client-node@1); then
+if modules=$(tests/tools/npm @kubernetes/client-node@2); then
     cp tests/e2e/clients/client-node.mjs "$modules/client-node.mjs"
     judge client-node node "$modules/client-node.mjs"
 else

@@ -10,7 +10,7 @@ fi
 
 if ((${#page[@]})) && require tsc; then check "the web page's types" tsc --project tools/flow/web/page --skipDefaultLibCheck; fi
 # Debian's ESLint is too old for the page's syntax.
-eslint() { "$(tests/tools/npm eslint@9)/node_modules/.bin/eslint" --config tests/lint/eslint.config.mjs --max-warnings 0 "$@"; }
+eslint() { "$(tests/tools/npm eslint@10)/node_modules/.bin/eslint" --config tests/lint/eslint.config.mjs --max-warnings 0 "$@"; }
 lint ESLint javascript node eslint
 
 # Debian's flake8, whichever Python is first on the PATH.

@@ -1,11 +1,7 @@
 import 'reflect-metadata';
 import { NestFactory } from '@nestjs/core';
-import { AppModule } from './app.module';
+import { AppModule } from './app.module.js';
 
-async function main(): Promise<void> {
-  const app = await NestFactory.create(AppModule, { forceCloseConnections: true });
-  app.enableShutdownHooks(['SIGTERM', 'SIGINT']);
-  await app.listen(Number(process.env.PORT ?? 3000)); // on IPv6 too, where the kernel has it
-}
-
-void main();
+const app = await NestFactory.create(AppModule, { forceCloseConnections: true });
+app.enableShutdownHooks(['SIGTERM', 'SIGINT']);
+await app.listen(Number(process.env.PORT ?? 3000)); // on IPv6 too, where the kernel has it
