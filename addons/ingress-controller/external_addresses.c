@@ -16,7 +16,6 @@ enum { VALID_MS = 30000, RETRY_MS = 2000, THREADS = 16, ADDRESSES_MAX = 32 };
 
 struct external_addresses {
     struct workqueue *queue; /* of hosts */
-    bool has_workers;
     void (*changed)(void *userdata);
     void *userdata;
     pthread_mutex_t lock; /* for what follows, and the names' addresses and rounds */
@@ -121,14 +120,16 @@ struct external_addresses *external_addresses_new(void (*changed)(void *userdata
     x->changed = changed;
     x->userdata = userdata;
     pthread_mutex_init(&x->lock, NULL);
+    workqueue_start_workers(x->queue,
+                            &(struct workqueue_workers){
+                                .run = work, .context = x, .max = THREADS, .idle_ms = VALID_MS});
     return x;
 }
 
 void external_addresses_free(struct external_addresses *x)
 {
     workqueue_shut_down(x->queue);
-    if (x->has_workers)
-        workqueue_join_workers(x->queue);
+    workqueue_join_workers(x->queue);
     workqueue_free(x->queue);
     strmap_clear(&x->names, free_name);
     pthread_mutex_destroy(&x->lock);
@@ -146,10 +147,6 @@ cJSON *external_addresses_get(struct external_addresses *x, const char *host_and
 {
     const char *colon = strrchr(host_and_port, ':');
     cleanup_free char *host = mem_strndup(host_and_port, (size_t)(colon - host_and_port));
-    if (!x->has_workers)
-        x->has_workers = workqueue_start_workers(
-            x->queue, &(struct workqueue_workers){
-                          .run = work, .context = x, .max = THREADS, .idle_ms = VALID_MS});
     pthread_mutex_lock(&x->lock);
     struct name *name = strmap_get(&x->names, host);
     if (!name) {

@@ -1,7 +1,7 @@
 /* The reflector: list, then watch from that resourceVersion on, for ever. Only the informer's
  * thread changes the store, and it calls handlers without the lock. A new list is compared with the
  * store, so handlers hear only of what differs. During a long list of packed objects, a second
- * thread stores them in its place.
+ * thread stores them in its place. While the watch is quiet, there is no thread (base/parking.h).
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes */
 #include "common/client/informer.h"
 #include <pthread.h>
@@ -56,14 +56,13 @@ struct informer {
     bool optional;
     char *kind; /* of the items, learned from the list */
     struct handler *handlers;
-    pthread_t thread;
     bool shares_json;
     const char *(*packed_family)(const cJSON *object);
     struct json_fields fields, event_fields; /* of an object, and of a watch event */
     struct informer_sink sink;
     void (*strip)(cJSON *object);
     struct offline_copy *saved; /* NULL: none */
-    bool started;
+    bool started; /* and not yet ended; guarded by the lock */
     volatile bool stop;
 
     pthread_mutex_t lock; /* of the store and the wake-ups below */
@@ -80,6 +79,9 @@ struct informer {
     bool failing;         /* an error was logged and nothing worked since */
     unsigned seed;
     struct error *watch_error; /* an ERROR event */
+    struct kube_stream *suspended;
+    int backoff_ms;
+    int64_t began_ms, failing_since_ms; /* of the current list or watch; 0: nothing is failing */
 };
 
 static void choose_fields(struct informer *i, const struct informer_options *o)
@@ -105,6 +107,7 @@ struct informer *informer_new(const struct informer_options *o)
     thread_cond_init(&i->changed);
     store_init(&i->store);
     i->must_list = true;
+    i->backoff_ms = BACKOFF_MIN_MS;
     choose_fields(i, o);
     if (o->sink)
         i->sink = *o->sink;
@@ -447,7 +450,7 @@ static bool on_watch_line(void *userdata, const char *line, size_t len)
     return !stopped(i);
 }
 
-static bool watch(struct informer *i, struct error **err)
+static bool begin_watch(struct informer *i, struct error **err)
 {
     cleanup_buf struct buf path = {0};
     kube_path(&path, i->used_version, i->resource, i->ns, NULL, NULL);
@@ -456,7 +459,13 @@ static bool watch(struct informer *i, struct error **err)
     buf_printf(&path, "&timeoutSeconds=%d", WATCH_MIN_S + (int)(rand_r(&i->seed) % WATCH_MIN_S));
     add_selectors(i, &path);
     i->heard = false;
-    bool ok = kube_stream_quiet(i->client, path.data, on_watch_line, i, &i->stop, SILENCE_MAX_MS, err);
+    return kube_stream_until_quiet(i->client, path.data, on_watch_line, i, &i->stop, SILENCE_MAX_MS, &i->suspended,
+                                   err);
+}
+
+static bool watch(struct informer *i, struct error **err)
+{
+    bool ok = i->suspended ? kube_stream_resume(i->client, &i->suspended, err) : begin_watch(i, err);
     if (i->watch_error) {
         error_move(err, i->watch_error);
         i->watch_error = NULL;
@@ -514,16 +523,19 @@ static bool list_when_served(struct informer *i, struct error **err)
     return false;
 }
 
-static void *list_and_watch(void *arg)
+static void list_and_watch(void *arg)
 {
     struct informer *i = arg;
-    int backoff = BACKOFF_MIN_MS;
-    int64_t failing_since_ms = 0;
-    while (!stopped(i)) {
+    while (i->suspended || !stopped(i)) {
         cleanup_error struct error *err = NULL;
-        int64_t started = time_monotonic_ms();
-        bool listing = i->must_list;
+        if (!i->suspended)
+            i->began_ms = time_monotonic_ms();
+        bool listing = i->must_list && !i->suspended;
         bool ok = !listing ? watch(i, &err) : i->optional ? list_when_served(i, &err) : list(i, &err);
+        if (i->suspended && kube_stream_park(i->suspended, list_and_watch, i))
+            return;
+        if (i->suspended)
+            continue;
         if (stopped(i))
             break;
         const char *fallback = served_fallback_version(i->api_version);
@@ -540,18 +552,18 @@ static void *list_and_watch(void *arg)
         }
         bool worked = ok && listing;
         /* A watch that lived was fine, however it ended. */
-        if (!listing && (i->heard || (ok && time_monotonic_ms() - started > 1000)))
+        if (!listing && (i->heard || (ok && time_monotonic_ms() - i->began_ms > 1000)))
             worked = true;
         if (worked)
-            backoff = BACKOFF_MIN_MS;
-        if (worked || time_monotonic_ms() - started > THROTTLED_QUIET_MS)
-            failing_since_ms = 0;
+            i->backoff_ms = BACKOFF_MIN_MS;
+        if (worked || time_monotonic_ms() - i->began_ms > THROTTLED_QUIET_MS)
+            i->failing_since_ms = 0;
         if (ok && worked)
             continue;
-        if (!failing_since_ms)
-            failing_since_ms = time_monotonic_ms();
+        if (!i->failing_since_ms)
+            i->failing_since_ms = time_monotonic_ms();
         int asked_ms = err && err->code == 429 ? retry_pause_when_throttled(err) : 0;
-        if (asked_ms && time_monotonic_ms() - failing_since_ms < THROTTLED_QUIET_MS) {
+        if (asked_ms && time_monotonic_ms() - i->failing_since_ms < THROTTLED_QUIET_MS) {
             log_debug(2, "The API server asks to wait", "resource", i->resource, "error", err->message);
             pause_ms(i, asked_ms);
             continue;
@@ -576,22 +588,36 @@ static void *list_and_watch(void *arg)
             if (i->saved)
                 fall_back_to_saved(i, err);
         }
-        int pause = err && err->code == 0 ? retry_pause_when_unreachable(i->client, failing_since_ms, backoff) : backoff;
+        int pause = err && err->code == 0 ? retry_pause_when_unreachable(i->client, i->failing_since_ms, i->backoff_ms) : i->backoff_ms;
         pause_ms(i, pause > asked_ms ? pause : asked_ms);
-        if (pause < backoff)
+        if (pause < i->backoff_ms)
             continue;
         int max = err && err->code == 0 ? REFUSED_MAX_MS : BACKOFF_MAX_MS;
-        backoff = (int)backoff_double(backoff, max);
+        i->backoff_ms = (int)backoff_double(i->backoff_ms, max);
     }
+    pthread_mutex_lock(&i->lock);
+    i->started = false;
+    pthread_cond_broadcast(&i->changed);
+    pthread_mutex_unlock(&i->lock);
+}
+
+static void *run_first_thread(void *informer)
+{
+    list_and_watch(informer);
     return NULL;
 }
 
 void informer_start(struct informer *i)
 {
-    if (!i->started && thread_start(&i->thread, list_and_watch, i))
+    pthread_t thread;
+    pthread_mutex_lock(&i->lock);
+    if (!i->started && thread_start(&thread, run_first_thread, i)) {
+        pthread_detach(thread);
         i->started = true;
-    else if (!i->started)
+    } else if (!i->started) {
         log_error("Cannot start a thread", "resource", i->resource);
+    }
+    pthread_mutex_unlock(&i->lock);
 }
 
 bool informer_wait_synced(struct informer *i)
@@ -699,9 +725,10 @@ void informer_stop(struct informer *i)
 void informer_join(struct informer *i)
 {
     informer_stop(i);
-    if (i->started)
-        pthread_join(i->thread, NULL);
-    i->started = false;
+    pthread_mutex_lock(&i->lock);
+    while (i->started)
+        pthread_cond_wait(&i->changed, &i->lock);
+    pthread_mutex_unlock(&i->lock);
 }
 
 void informer_free(struct informer *i)

@@ -87,6 +87,18 @@ bool kube_stream_quiet(struct kube_client *c, const char *path_and_query,
                        bool (*on_line)(void *userdata, const char *line, size_t len),
                        void *userdata, const volatile bool *stop, int idle_timeout_ms,
                        struct error **err);
+/* Like kube_stream_quiet(), but it may also return true while the stream is open and quiet, and
+ * then sets *suspended. The caller must call kube_stream_resume() until *suspended is NULL, from
+ * any thread; the result of that last call is the stream's. */
+struct kube_stream;
+bool kube_stream_until_quiet(struct kube_client *c, const char *path_and_query,
+                             bool (*on_line)(void *userdata, const char *line, size_t len),
+                             void *userdata, const volatile bool *stop, int idle_timeout_ms,
+                             struct kube_stream **suspended, struct error **err);
+bool kube_stream_resume(struct kube_client *c, struct kube_stream **suspended, struct error **err);
+/* Calls `resume` on another thread when the suspended stream has something to do. If this returns
+ * false, the caller resumes it at once. */
+bool kube_stream_park(struct kube_stream *s, void (*resume)(void *userdata), void *userdata);
 /* Wakes the streams that were given this `stop`. */
 void kube_stream_wake(struct kube_client *c, const volatile bool *stop);
 

@@ -12,19 +12,27 @@
 #include "common/http/http2_client.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/parking.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 
 #define POLL_MS      200
 #define RELEASE_MS   5000
+#define QUIET_MS     500 /* a stream whose data come more rarely needs no thread in between */
 #define READ_SIZE    8192               /* on the stack of a thread that mostly waits */
 #define LINE_MAX_LEN ((size_t)64 << 20) /* an object is a few MB at most; more is no watch event   \
                                          */
 
-struct stream {
+struct kube_stream {
     bool (*on_line)(void *userdata, const char *line, size_t len);
     void *userdata;
-    const struct kube_server *server;
+    char *path_and_query;
+    struct kube_server *server;
+    struct http2_stream *shared;
+    struct connection *own; /* instead, if the server lacks HTTP/2 */
+    struct stream_wake wake;
+    bool may_suspend, is_suspended;
+    int64_t busy_until_ms; /* it keeps its thread until then */
     http_reader parser;
     struct buf pending; /* an unfinished line, or the body of an error */
     bool stopped, too_long, complete;
@@ -34,7 +42,7 @@ struct stream {
     int event_fd, poll_ms, idle_timeout_ms;
 };
 
-static int take_body(struct stream *s, const char *p, size_t n)
+static int take_body(struct kube_stream *s, const char *p, size_t n)
 {
     if (s->pending.len + n > LINE_MAX_LEN) {
         s->too_long = true;
@@ -74,14 +82,14 @@ static int on_body(http_reader *parser, const char *p, size_t n)
 
 static int on_complete(http_reader *parser)
 {
-    struct stream *s = parser->data;
+    struct kube_stream *s = parser->data;
     s->complete = true;
     return 0;
 }
 
 static int on_headers(http_reader *parser)
 {
-    struct stream *s = parser->data;
+    struct kube_stream *s = parser->data;
     s->status = (int)parser->status_code;
     kube_client_count_request(s->server->url, "GET", s->status, 0);
     return 0;
@@ -165,7 +173,7 @@ static bool send_all(struct connection *to, const char *text, int event_fd, int6
 }
 
 /* False if the watch must end: with an error, or with s->stopped. */
-static bool may_go_on(struct stream *s, struct error **err)
+static bool may_go_on(struct kube_stream *s, struct error **err)
 {
     s->stopped |= is_set(s->stop);
     if (!s->stopped && atomic_load(&s->server->abandoned)) {
@@ -176,7 +184,7 @@ static bool may_go_on(struct stream *s, struct error **err)
 }
 
 /* from: NULL in HTTP/2, where the eventfd also tells of data. */
-static bool wait_for_data(struct stream *s, const struct connection *from, struct error **err)
+static bool wait_for_data(struct kube_stream *s, const struct connection *from, struct error **err)
 {
     int64_t now = time_monotonic_ms(), until = now + s->poll_ms,
             silent = s->last_data_ms + s->idle_timeout_ms;
@@ -184,7 +192,12 @@ static bool wait_for_data(struct stream *s, const struct connection *from, struc
         error_setf(err, "no data received for %d ms", s->idle_timeout_ms);
         return false;
     }
-    if (now - s->released_ms > RELEASE_MS) {
+    if (s->may_suspend && !from) {
+        s->is_suspended = now >= s->busy_until_ms;
+        if (s->is_suspended)
+            return true;
+        until = MIN(until, s->busy_until_ms);
+    } else if (now - s->released_ms > RELEASE_MS) {
         s->released_ms = now;
         thread_release_stack();
     }
@@ -197,7 +210,7 @@ static bool wait_for_data(struct stream *s, const struct connection *from, struc
     return true;
 }
 
-static bool read_http2_response(struct stream *s, struct http2_stream *from, struct error **err)
+static bool read_http2_response(struct kube_stream *s, struct http2_stream *from, struct error **err)
 {
     while (may_go_on(s, err)) {
         cleanup_buf struct buf bytes = {0};
@@ -207,8 +220,12 @@ static bool read_http2_response(struct stream *s, struct http2_stream *from, str
             kube_client_count_request(s->server->url, "GET", s->status, 0);
         if (bytes.len)
             take_body(s, bytes.data, bytes.len);
-        if (bytes.len || s->status != before)
-            s->last_data_ms = time_monotonic_ms();
+        if (bytes.len || s->status != before) {
+            int64_t now = time_monotonic_ms();
+            if (now - s->last_data_ms < QUIET_MS)
+                s->busy_until_ms = now + QUIET_MS;
+            s->last_data_ms = now;
+        }
         buf_free(&bytes);
         if (s->stopped || (state == HTTP2_COMPLETE && !s->too_long))
             return true;
@@ -220,12 +237,14 @@ static bool read_http2_response(struct stream *s, struct http2_stream *from, str
         }
         if (!wait_for_data(s, NULL, err))
             return false;
+        if (s->is_suspended)
+            return true;
     }
     return s->stopped;
 }
 
 /* Reads the answer to its end. False with an error; s->stopped tells of the other endings. */
-static bool read_response(struct stream *s, struct connection *from, struct error **err)
+static bool read_response(struct kube_stream *s, struct connection *from, struct error **err)
 {
     char bytes[READ_SIZE];
     while (!s->complete) {
@@ -273,86 +292,109 @@ static const char **list_headers(char *lines, const char *authorization)
     return headers;
 }
 
-static bool request_and_read(struct kube_client *c, struct stream *s, const char *path_and_query,
-                             struct error **err)
+static bool send_request(struct kube_client *c, struct kube_stream *s, struct error **err)
 {
     const char *scheme = strstr(s->server->url, "://"), *prefix = scheme ? strchr(scheme + 3, '/') : NULL;
-    cleanup_free char *target = mem_printf("%s%s", prefix ? prefix : "", path_and_query);
+    cleanup_free char *target = mem_printf("%s%s", prefix ? prefix : "", s->path_and_query);
     cleanup_free char *auth = kube_client_authorization(c);
     cleanup_free char *lines = mem_printf("User-Agent: %s\r\nAccept: application/json\r\n%s", c->config.user_agent,
                                           c->config.impersonation);
     cleanup_free const char **headers = list_headers(lines, auth);
     const struct http2_get get = {s->server->url, target, headers, CONNECT_TIMEOUT_MS, s->event_fd};
-    cleanup_connection struct connection *own = NULL;
-    struct http2_stream *shared = http2_stream_open(c->watches, &get, &own, err);
-    bool ok = shared != NULL;
-    if (own) {
-        cleanup_free char *text = request_text(&get, connection_authority(own));
-        ok = send_all(own, text, s->event_fd, time_monotonic_ms() + CONNECT_TIMEOUT_MS);
+    s->shared = http2_stream_open(c->watches, &get, &s->own, err);
+    bool ok = s->shared != NULL;
+    if (s->own) {
+        cleanup_free char *text = request_text(&get, connection_authority(s->own));
+        ok = send_all(s->own, text, s->event_fd, time_monotonic_ms() + CONNECT_TIMEOUT_MS);
         if (!ok)
             error_setf(err, "the request could not be sent");
         explicit_bzero(text, strlen(text));
     }
     if (auth)
         explicit_bzero(auth, strlen(auth));
-    ok = ok && (own ? read_response(s, own, err) : read_http2_response(s, shared, err));
-    http2_stream_close(shared);
-    /* The connection may be dead without knowing it, or have a certificate that is refused. */
-    if (shared && (!ok || s->status == 401))
-        http2_client_retire_connection(c->watches);
-    if (shared && !ok && s->status) /* the idle ones may lead to the same dead server */
-        http_client_drop_connections(c->http);
     return ok;
+}
+
+/* Frees the stream. `why` is taken; it says why the exchange has failed, unless `ok`. */
+static bool end_stream(struct kube_client *c, struct kube_stream *s, bool ok, struct error *why, struct error **err)
+{
+    http2_stream_close(s->shared);
+    if (s->own)
+        connection_close(s->own);
+    /* The connection may be dead without knowing it, or have a certificate that is refused. */
+    if (s->shared && (!ok || s->status == 401))
+        http2_client_retire_connection(c->watches);
+    if (s->shared && !ok && s->status) /* the idle ones may lead to the same dead server */
+        http_client_drop_connections(c->http);
+    unregister_stream(c, &s->wake);
+    close(s->event_fd);
+
+    if (s->stopped || is_set(s->stop)) {
+        error_free(why); /* asked for */
+        ok = true;
+    } else if (!ok) {
+        if (!s->status)
+            kube_client_count_request(s->server->url, "GET", 0, 0);
+        kube_servers_fail_over(c->servers, s->server, 0);
+        error_wrap(&why, "watching %s", s->path_and_query);
+        error_move(err, why);
+    } else if (s->status >= 400) {
+        if (s->status == 401 && c->account)
+            account_tokens_refused(c->account);
+        if (s->status >= 500)
+            kube_servers_fail_over(c->servers, s->server, 0);
+        kube_client_status_error(s->status, buf_str(&s->pending), s->pending.len, err);
+        ok = false;
+    } else if (s->pending.len) {
+        s->on_line(s->userdata, s->pending.data, s->pending.len); /* a last line without its newline */
+    }
+    kube_server_release(&s->server);
+    buf_free(&s->pending);
+    free(s->path_and_query);
+    free(s);
+    return ok;
+}
+
+/* Sets *suspended, if that is given, when the stream has become quiet instead of ending. */
+static bool read_stream(struct kube_client *c, struct kube_stream *s, struct kube_stream **suspended, struct error **err)
+{
+    struct error *why = NULL;
+    s->may_suspend = suspended != NULL;
+    s->is_suspended = false;
+    bool ok = s->own ? read_response(s, s->own, &why) : read_http2_response(s, s->shared, &why);
+    if (suspended)
+        *suspended = s->is_suspended ? s : NULL;
+    return s->is_suspended || end_stream(c, s, ok, why, err);
 }
 
 static bool stream(struct kube_client *c, const char *path_and_query,
                    bool (*on_line)(void *userdata, const char *line, size_t len), void *userdata,
-                   const volatile bool *stop, int poll_ms, int idle_timeout_ms, struct error **err)
+                   const volatile bool *stop, int poll_ms, int idle_timeout_ms, struct kube_stream **suspended,
+                   struct error **err)
 {
     if (!kube_path_check(path_and_query, err))
         return false;
-    struct stream s = {.on_line = on_line,
-                       .userdata = userdata,
-                       .last_data_ms = time_monotonic_ms(),
-                       .stop = stop,
-                       .poll_ms = poll_ms,
-                       .idle_timeout_ms = idle_timeout_ms};
-    http_reader_start(&s.parser, HTTP_RESPONSE, &s);
-    struct stream_wake wake = {.stop = stop, .event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
-    if (wake.event_fd < 0) {
+    int event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (event_fd < 0) {
         error_set_errno(err, errno, "watching %s", path_and_query);
         return false;
     }
-    register_stream(c, &wake);
-    cleanup_kube_server struct kube_server *server = kube_servers_current(c->servers);
-    s.server = server;
+    struct kube_stream *s = mem_alloc(sizeof *s);
+    *s = (struct kube_stream){.on_line = on_line,
+                         .userdata = userdata,
+                         .path_and_query = mem_strdup(path_and_query),
+                         .last_data_ms = time_monotonic_ms(),
+                         .busy_until_ms = time_monotonic_ms() + QUIET_MS,
+                         .stop = stop,
+                         .wake = {.stop = stop, .event_fd = event_fd},
+                         .event_fd = event_fd,
+                         .poll_ms = poll_ms,
+                         .idle_timeout_ms = idle_timeout_ms};
+    http_reader_start(&s->parser, HTTP_RESPONSE, s);
+    register_stream(c, &s->wake);
+    s->server = kube_servers_current(c->servers);
     struct error *why = NULL;
-    s.event_fd = wake.event_fd;
-    bool ok = request_and_read(c, &s, path_and_query, &why);
-    unregister_stream(c, &wake);
-    close(wake.event_fd);
-
-    if (s.stopped || is_set(stop)) {
-        error_free(why); /* asked for */
-        ok = true;
-    } else if (!ok) {
-        if (!s.status)
-            kube_client_count_request(server->url, "GET", 0, 0);
-        kube_servers_fail_over(c->servers, server, 0);
-        error_wrap(&why, "watching %s", path_and_query);
-        error_move(err, why);
-    } else if (s.status >= 400) {
-        if (s.status == 401 && c->account)
-            account_tokens_refused(c->account);
-        if (s.status >= 500)
-            kube_servers_fail_over(c->servers, server, 0);
-        kube_client_status_error(s.status, buf_str(&s.pending), s.pending.len, err);
-        ok = false;
-    } else if (s.pending.len) {
-        on_line(userdata, s.pending.data, s.pending.len); /* a last line without its newline */
-    }
-    buf_free(&s.pending);
-    return ok;
+    return send_request(c, s, &why) ? read_stream(c, s, suspended, err) : end_stream(c, s, false, why, err);
 }
 
 bool kube_stream(struct kube_client *c, const char *path_and_query,
@@ -360,7 +402,7 @@ bool kube_stream(struct kube_client *c, const char *path_and_query,
                  const volatile bool *stop, int idle_timeout_ms, struct error **err)
 {
     return stream(c, path_and_query, on_line, userdata, stop, stop ? POLL_MS : 60000,
-                  idle_timeout_ms, err);
+                  idle_timeout_ms, NULL, err);
 }
 
 bool kube_stream_quiet(struct kube_client *c, const char *path_and_query,
@@ -368,5 +410,28 @@ bool kube_stream_quiet(struct kube_client *c, const char *path_and_query,
                        void *userdata, const volatile bool *stop, int idle_timeout_ms,
                        struct error **err)
 {
-    return stream(c, path_and_query, on_line, userdata, stop, 60000, idle_timeout_ms, err);
+    return stream(c, path_and_query, on_line, userdata, stop, 60000, idle_timeout_ms, NULL, err);
+}
+
+bool kube_stream_until_quiet(struct kube_client *c, const char *path_and_query,
+                             bool (*on_line)(void *userdata, const char *line, size_t len),
+                             void *userdata, const volatile bool *stop, int idle_timeout_ms,
+                             struct kube_stream **suspended, struct error **err)
+{
+    return stream(c, path_and_query, on_line, userdata, stop, 60000, idle_timeout_ms, suspended, err);
+}
+
+bool kube_stream_park(struct kube_stream *s, void (*resume)(void *userdata), void *userdata)
+{
+    int64_t silent_ms = s->idle_timeout_ms > 0 ? s->last_data_ms + s->idle_timeout_ms : INT64_MAX;
+    if (parking_add(s->event_fd, silent_ms, resume, userdata))
+        return true;
+    s->busy_until_ms = silent_ms;
+    return false;
+}
+
+bool kube_stream_resume(struct kube_client *c, struct kube_stream **suspended, struct error **err)
+{
+    clear_wake((*suspended)->event_fd);
+    return read_stream(c, *suspended, suspended, err);
 }

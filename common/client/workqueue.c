@@ -11,13 +11,14 @@
 #include "common/program/component.h"
 #include "common/base/heap.h"
 #include "common/base/mem.h"
+#include "common/base/parking.h"
 #include "common/program/metrics_refresh.h"
 #include "common/trace/span_step.h"
 #include "common/base/strmap.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 
-enum { CLOCK_CHECK_MS = 10000 };
+enum { CLOCK_CHECK_MS = 10000, THREAD_RETRY_MS = 100 };
 
 struct entry {
     struct entry *next;          /* in the queue of ready keys */
@@ -53,6 +54,7 @@ struct workqueue {
     struct workqueue_workers workers;
     int threads;       /* started by the queue, and not yet ended */
     int serving, busy; /* those that will take more keys; keys being worked on */
+    bool awaits_thread;
     pthread_cond_t thread_ended;
 };
 
@@ -177,17 +179,35 @@ static void *run_worker(void *queue)
 
 /* --- with the lock held --- */
 
+static void retry_workers(void *queue);
+
 /* Each ready key needs a worker, and the delayed keys need one that watches the clock. If the system
- * has no thread left, the existing workers do the work. */
+ * has no thread left, the existing workers do the work, and without any it is tried again. */
 static void start_missing_workers(struct workqueue *q)
 {
-    int needed = MAX(1, q->busy + q->depth + (q->delayed.count > 0));
+    int needed = q->busy + q->depth + (q->delayed.count > 0);
     pthread_t thread;
     while (q->serving < MIN(needed, q->workers.max) && thread_start(&thread, run_worker, q)) {
         pthread_detach(thread);
         q->threads++;
         q->serving++;
     }
+    if (needed && q->workers.max && !q->serving && !q->awaits_thread && !q->down &&
+        parking_add(-1, time_monotonic_ms() + THREAD_RETRY_MS, retry_workers, q)) {
+        q->awaits_thread = true;
+        q->threads++; /* so that workqueue_join_workers() waits for the retry */
+    }
+}
+
+static void retry_workers(void *queue)
+{
+    struct workqueue *q = queue;
+    pthread_mutex_lock(&q->lock);
+    q->awaits_thread = false;
+    start_missing_workers(q);
+    q->threads--;
+    pthread_cond_signal(&q->thread_ended);
+    pthread_mutex_unlock(&q->lock);
 }
 
 static void wake_worker(struct workqueue *q)
@@ -198,7 +218,7 @@ static void wake_worker(struct workqueue *q)
 
 static bool has_spare_worker(const struct workqueue *q)
 {
-    return q->serving - q->busy > 1;
+    return q->serving - q->busy > (q->delayed.count > 0);
 }
 
 static void metric_depth(struct workqueue *q)
@@ -373,14 +393,12 @@ int workqueue_retries(struct workqueue *q, const char *key)
     return n;
 }
 
-bool workqueue_start_workers(struct workqueue *q, const struct workqueue_workers *workers)
+void workqueue_start_workers(struct workqueue *q, const struct workqueue_workers *workers)
 {
     pthread_mutex_lock(&q->lock);
     q->workers = *workers;
     start_missing_workers(q);
-    bool started = q->threads > 0 || workers->max == 0;
     pthread_mutex_unlock(&q->lock);
-    return started;
 }
 
 void workqueue_join_workers(struct workqueue *q)

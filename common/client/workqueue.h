@@ -27,11 +27,10 @@ struct workqueue_workers {
     void (*run)(void *context); /* calls workqueue_get() until that returns NULL */
     void *context;
     int max;
-    int idle_ms; /* a worker ends after this time without a key, unless no other one is waiting */
+    int idle_ms; /* a worker ends after this time without a key, unless delayed keys need it */
 };
-/* Optional: starts one thread, and more while keys wait. No other thread may then take keys. False
- * if the system has no thread left. */
-bool workqueue_start_workers(struct workqueue *q, const struct workqueue_workers *workers);
+/* Optional: from now on, starts threads while keys wait. No other thread may then take keys. */
+void workqueue_start_workers(struct workqueue *q, const struct workqueue_workers *workers);
 /* Call it after workqueue_shut_down(). */
 void workqueue_join_workers(struct workqueue *q);
 

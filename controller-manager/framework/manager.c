@@ -325,8 +325,7 @@ static void *start_all(void *p)
         enum { WORKER_IDLE_MS = 2000 };
         const struct workqueue_workers workers = {
             .run = run_worker, .context = c, .max = c->workers, .idle_ms = WORKER_IDLE_MS};
-        if (!workqueue_start_workers(c->queue, &workers))
-            abort();
+        workqueue_start_workers(c->queue, &workers);
     }
     atomic_store(&m->running, true);
     log_info("Started controllers", "count", log_int((long long)m->controller_count));

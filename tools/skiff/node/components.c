@@ -355,14 +355,16 @@ static void request_confinement(const struct component *component, const struct 
         unsetenv(FINGERPRINT_VARIABLE);
 }
 
-/* By default each thread keeps up to 240 KB of freed memory, and mallopt() cannot change that. The
- * user's own value wins. containerd and the agent would pass ours on to many other programs. */
+/* By default each thread keeps up to 240 KB of freed memory, and mallopt() cannot change that.
+ * Threads that have ended keep their stacks. The user's own value wins. containerd and the agent
+ * would pass ours on to many other programs. */
 static void limit_thread_caches(const struct component *component)
 {
     if (one_of(component->name, "etcd-lite,apiserver"))
         setenv("GLIBC_TUNABLES", "glibc.malloc.tcache_max=80:glibc.malloc.tcache_count=127", 0);
     else if (!one_of(component->name, "containerd,agent"))
-        setenv("GLIBC_TUNABLES", "glibc.malloc.tcache_max=80", 0);
+        setenv("GLIBC_TUNABLES", "glibc.malloc.tcache_max=80:glibc.pthread.stack_cache_size=1048576",
+               0);
 }
 
 /* A restart in the middle of this would leave temporary files behind, so it has to wait. */
