@@ -429,12 +429,16 @@ static bool sync_all(struct controller *c, struct error **err)
     choose_backends(&r);
     cleanup_json cJSON *routes = route_document(&r);
     cJSON *gateway = r.gateway.document ? r.gateway.document : no_gateway;
+    bool has_work = r.count || r.gateway_input.gateways.count || *c->options.default_backend;
+    if (has_work)
+        nginx_demand(c->nginx);
     if (!round_configure_relay(&r, routes, gateway, err))
         return false;
-    if (!post_if_changed(&r, DOCUMENT_CERTIFICATES, certificate_document, err) ||
-        !post_backends(&r, err) ||
-        !post_if_changed(&r, DOCUMENT_GATEWAY, gateway, err) ||
-        !post_if_changed(&r, DOCUMENT_ROUTES, routes, err))
+    if ((has_work || !nginx_is_dormant()) &&
+        (!post_if_changed(&r, DOCUMENT_CERTIFICATES, certificate_document, err) ||
+         !post_backends(&r, err) ||
+         !post_if_changed(&r, DOCUMENT_GATEWAY, gateway, err) ||
+         !post_if_changed(&r, DOCUMENT_ROUTES, routes, err)))
         return false;
     steps_report(&r);
     bool saw_all = knew_gateways && gateway_api_synced(c->gateway) && !offline_is_active();

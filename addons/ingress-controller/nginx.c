@@ -1,9 +1,9 @@
-/* Supervises nginx: a thread starts the master process, waits for its end and starts it again, with
- * backoff. That thread reaps every child of this process. A new nginx has no documents, so each
+/* Supervises nginx: a thread starts the master process when it is first needed, waits for its end
+ * and starts it again, with backoff.
+ * That thread reaps every child of this process. A new nginx has no documents, so each
  * start counts a generation, by which the controller knows to post them all again. */
 #include "addons/ingress-controller/nginx.h"
 #include <errno.h>
-#include <fcntl.h>
 #include <glob.h>
 #include <pthread.h>
 #include <signal.h>
@@ -11,19 +11,19 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "common/base/backoff.h"
 #include "common/base/buf.h"
 #include "common/http/http_client.h"
-#include "common/http/httpd.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
-#include "common/linux/host_address.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "addons/ingress-controller/key_pair.h"
+#include "addons/ingress-controller/listeners.h"
 
 #define RESPAWN_MS      200
 #define RESPAWN_MAX_MS  10000
@@ -32,7 +32,8 @@
 struct nginx {
     char *program, *configuration, *run_dir, *socket, *directives;
     char *http_path, *server_path; /* of what nginx_configure() has written */
-    int tls_listener, tls_listener6; /* -1: closed */
+    struct listeners listeners;
+    int wake_fd; /* ends the wait for a first connection */
     struct http_client *http;
     void (*restarted)(void *userdata);
     void *userdata;
@@ -41,8 +42,12 @@ struct nginx {
     pthread_cond_t changed;
     pid_t pid; /* 0 while it does not run */
     bool configured, stopping;
+    atomic_bool is_wanted;
     atomic_uint generation;
 };
+
+/* Not a member, because the status port still serves after nginx_stop(). */
+static atomic_bool is_dormant;
 
 /* After a master that was killed its workers may still be there, with the sockets; they are told to
  * go. */
@@ -73,54 +78,39 @@ static char **environment_with(char *listeners)
     return all;
 }
 
-static bool open_tls_listeners(struct nginx *n, struct error **err)
+/* Returns the process id, or -1. `option` may be NULL. */
+static pid_t run_nginx(const struct nginx *n, const char *option)
 {
-    n->tls_listener6 = -1;
-    n->tls_listener = httpd_listen("0.0.0.0:8443", &(int){0}, err);
-    if (n->tls_listener < 0 || !host_has_ipv6())
-        return n->tls_listener >= 0;
-    n->tls_listener6 = httpd_listen_ipv6_only("[::]:8443", &(int){0}, err);
-    return n->tls_listener6 >= 0;
-}
-
-static void close_tls_listeners(struct nginx *n)
-{
-    if (n->tls_listener >= 0)
-        close(n->tls_listener);
-    if (n->tls_listener6 >= 0)
-        close(n->tls_listener6);
-    n->tls_listener = n->tls_listener6 = -1;
+    cleanup_free char *listeners = listeners_variable(&n->listeners);
+    cleanup_free char **environment = environment_with(listeners);
+    const char *argv[] = {"nginx", "-e", "stderr", "-c", n->configuration, "-g", n->directives, option, NULL};
+    pid_t pid = fork();
+    if (pid < 0)
+        log_error("Cannot start nginx", "err", strerror(errno));
+    if (pid != 0)
+        return pid;
+    sigset_t none;
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+    signal(SIGPIPE, SIG_DFL);
+    prctl(PR_SET_PDEATHSIG, SIGTERM);
+    setpgid(0, 0);
+    listeners_inherit(&n->listeners);
+    execve(n->program, (char **)argv, environment);
+    _exit(127);
 }
 
 static bool spawn(struct nginx *n)
 {
     remove_sockets(n);
-    cleanup_free char *listeners =
-        n->tls_listener6 < 0 ? mem_printf("NGINX=%d;", n->tls_listener)
-                             : mem_printf("NGINX=%d;%d;", n->tls_listener, n->tls_listener6);
-    cleanup_free char **environment = environment_with(listeners);
-    pid_t pid = fork();
-    if (pid < 0) {
-        log_error("Cannot start nginx", "err", strerror(errno));
+    pid_t pid = run_nginx(n, NULL);
+    if (pid < 0)
         return false;
-    }
-    if (pid == 0) {
-        sigset_t none;
-        sigemptyset(&none);
-        sigprocmask(SIG_SETMASK, &none, NULL);
-        signal(SIGPIPE, SIG_DFL);
-        prctl(PR_SET_PDEATHSIG, SIGTERM);
-        setpgid(0, 0);
-        fcntl(n->tls_listener, F_SETFD, 0);
-        if (n->tls_listener6 >= 0)
-            fcntl(n->tls_listener6, F_SETFD, 0);
-        execle(n->program, "nginx", "-e", "stderr", "-c", n->configuration, "-g", n->directives,
-               (char *)NULL, environment);
-        _exit(127);
-    }
     pthread_mutex_lock(&n->lock);
     n->pid = pid;
     atomic_fetch_add(&n->generation, 1);
+    if (n->stopping) /* nginx_stop() has found no process to end */
+        kill(pid, SIGKILL);
     pthread_mutex_unlock(&n->lock);
     log_info("Started nginx", "pid", log_int(pid));
     return true;
@@ -150,11 +140,38 @@ static bool wait_until_configured(struct nginx *n)
     return goes_on;
 }
 
+static bool passes_test(const struct nginx *n)
+{
+    remove_sockets(n);
+    pid_t pid = run_nginx(n, "-qt");
+    return pid > 0 && wait_for_end(pid) == 0;
+}
+
+/* False: it is to stop instead. An nginx that fails its test is started at once, so that its errors
+ * are logged and the pod does not become ready. */
+static bool wait_until_needed(struct nginx *n)
+{
+    pthread_mutex_lock(&n->lock);
+    const struct listeners listeners = n->listeners;
+    pthread_mutex_unlock(&n->lock);
+    if (!atomic_load(&n->is_wanted) && passes_test(n)) {
+        atomic_store(&is_dormant, true);
+        n->restarted(n->userdata);
+        listeners_wait(&listeners, n->wake_fd);
+    }
+    pthread_mutex_lock(&n->lock);
+    bool goes_on = !n->stopping;
+    pthread_mutex_unlock(&n->lock);
+    if (goes_on)
+        atomic_store(&is_dormant, false);
+    return goes_on;
+}
+
 static void *supervise(void *arg)
 {
     struct nginx *n = arg;
     int64_t delay_ms = RESPAWN_MS;
-    if (!wait_until_configured(n))
+    if (!wait_until_configured(n) || !wait_until_needed(n))
         return NULL;
     for (;;) {
         int64_t began = time_monotonic_ms();
@@ -186,7 +203,9 @@ static void nginx_free(struct nginx *n)
     pthread_mutex_destroy(&n->lock);
     pthread_cond_destroy(&n->changed);
     http_client_free(n->http);
-    close_tls_listeners(n);
+    listeners_close(&n->listeners);
+    if (n->wake_fd >= 0)
+        close(n->wake_fd);
     free(n->program);
     free(n->configuration);
     free(n->run_dir);
@@ -244,7 +263,8 @@ struct nginx *nginx_start(const struct nginx_options *o, struct error **err)
     n->userdata = o->userdata;
     pthread_mutex_init(&n->lock, NULL);
     thread_cond_init(&n->changed);
-    if (!open_tls_listeners(n, err)) {
+    n->wake_fd = eventfd(0, EFD_CLOEXEC);
+    if (!listeners_open(&n->listeners, err)) {
         nginx_free(n);
         return NULL;
     }
@@ -253,12 +273,23 @@ struct nginx *nginx_start(const struct nginx_options *o, struct error **err)
         nginx_free(n);
         return NULL;
     }
-    if (!thread_start(&n->supervisor, supervise, n)) {
+    if (n->wake_fd < 0 || !thread_start(&n->supervisor, supervise, n)) {
         error_setf(err, "cannot start a thread");
         nginx_free(n);
         return NULL;
     }
     return n;
+}
+
+void nginx_demand(struct nginx *n)
+{
+    if (!atomic_exchange(&n->is_wanted, true))
+        eventfd_write(n->wake_fd, 1);
+}
+
+bool nginx_is_dormant(void)
+{
+    return atomic_load(&is_dormant);
 }
 
 unsigned nginx_generation(const struct nginx *n)
@@ -268,7 +299,7 @@ unsigned nginx_generation(const struct nginx *n)
 
 int nginx_tls_listener(const struct nginx *n, bool ipv6)
 {
-    return ipv6 ? n->tls_listener6 : n->tls_listener;
+    return n->listeners.fds[ipv6 ? SOCKET_TLS6 : SOCKET_TLS4];
 }
 
 bool nginx_post(struct nginx *n, const char *name, const char *json, size_t len, struct error **err)
@@ -297,7 +328,8 @@ void nginx_stop(struct nginx *n, int64_t grace_ms)
     int64_t until = time_monotonic_ms() + grace_ms;
     pthread_mutex_lock(&n->lock);
     n->stopping = true;
-    close_tls_listeners(n); /* else clients would wait there for nobody */
+    eventfd_write(n->wake_fd, 1);
+    listeners_close(&n->listeners); /* else clients would wait there for nobody */
     if (n->pid)
         kill(n->pid, SIGQUIT);
     pthread_cond_broadcast(&n->changed);

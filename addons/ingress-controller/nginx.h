@@ -10,12 +10,17 @@ struct nginx_options {
     const char *configuration; /* "/etc/nginx/nginx.conf" */
     const char *run_dir;       /* "/run/ingress": its sockets and the default certificate */
     int workers;
-    void (*restarted)(void *userdata); /* it started anew and knows nothing; any thread */
+    void (*restarted)(void *userdata); /* it started anew or became dormant; any thread */
     void *userdata;
 };
 struct nginx;
-/* The process starts with the first nginx_configure(), so it never runs without those rules. */
+/* Opens the ports. The process starts after the first nginx_configure(), so it never runs without
+ * those rules, and only once a client has connected or nginx_demand() was called. */
 struct nginx *nginx_start(const struct nginx_options *o, struct error **err);
+/* Starts the process without waiting for a client. Call it when there is something to serve. */
+void nginx_demand(struct nginx *n);
+/* True while nginx has passed its test and waits to be needed. It takes no documents then. */
+bool nginx_is_dormant(void);
 /* Gives it a document ("routes", "backends", "certificates"), effective from the next request on.
  */
 bool nginx_post(struct nginx *n, const char *name, const char *json, size_t len,

@@ -1,17 +1,25 @@
 /* Uses a connection of its own to nginx, because the status port still serves after the controller
  * has been freed. */
 #include "addons/ingress-controller/traffic.h"
+#include "addons/ingress-controller/nginx.h"
 #include "common/base/mem.h"
 #include "common/base/names.h"
 #include "common/http/http_client.h"
 
-enum { TIMEOUT_MS = 3000 };
+enum {
+    TIMEOUT_MS = 3000,
+    WINDOW_SECONDS = 300, /* as in nginx/traffic.lua */
+};
 
 static int render_traffic(const void *run_dir, const char *namespace, struct buf *body)
 {
     if (!namespace || name_dns_label(namespace)) {
         buf_printf(body, "the parameter \"namespace\" must be the name of a namespace\n");
         return 400;
+    }
+    if (nginx_is_dormant()) {
+        buf_printf(body, "{\"windowSeconds\":%d,\"backends\":[]}\n", WINDOW_SECONDS);
+        return 200;
     }
     cleanup_free char *socket = mem_printf("%s/control.sock", (const char *)run_dir);
     cleanup_free char *url = mem_printf("http://nginx/traffic?namespace=%s", namespace);

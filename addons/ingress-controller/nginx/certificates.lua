@@ -42,6 +42,7 @@ end
 
 -- Without a certificate of its own a name gets the default one of nginx.conf.
 function certificates.present()
+    state.await_documents()
     local c = state.get("certificates", build)
     local own = c.ports[tostring(ssl.server_port())] -- a Gateway's
     local name = string.lower(ssl.server_name() or "")

@@ -21,16 +21,25 @@ ffi.cdef([[
     };
     extern char ngx_event_timer_rbtree[1];
     void ngx_rbtree_delete(void *tree, void *node);
+    struct ingress_connection *ngx_get_connection(int fd, void *log);
+    void ngx_free_connection(struct ingress_connection *connection);
+    int getpagesize(void);
+    int madvise(uintptr_t address, size_t length, int advice);
     int SSL_set_cipher_list(void *ssl, const char *list);
     int getsockopt(int fd, int level, int name, void *value, uint32_t *length);
     int connect(int fd, const void *address, uint32_t length);
     int shutdown(int fd, int how);
 ]], ngx.config.nginx_version >= 1025000 and 15 or 14) -- 1.25 has added a member for QUIC
-local IPPROTO_TCP, TCP_INFO, SHUT_RDWR = 6, 11, 2
+local IPPROTO_TCP, TCP_INFO, SHUT_RDWR, MADV_DONTNEED = 6, 11, 2, 4
 local UNSPECIFIED_ADDRESS = ffi.new("char[16]")
 local REQUEST, WORDS, SETTINGS = ffi.typeof("struct ingress_request *"), ffi.typeof("uintptr_t *"),
     ffi.typeof("struct ingress_upstream_settings *")
+local CONNECTION = ffi.typeof("struct ingress_connection *")
 local SEARCHED_WORDS = 64
+
+local function address_of(pointer)
+    return tonumber(ffi.cast("uintptr_t", pointer))
+end
 
 -- The current request. The pointer is valid while that request's ngx.ctx is among those of watcher().
 function internals.request()
@@ -80,6 +89,32 @@ function internals.cancel_timer(event)
         ffi.C.ngx_rbtree_delete(ffi.C.ngx_event_timer_rbtree, event.timer)
         event.timer_set = 0
     end
+end
+
+local function release_pages(from, to)
+    local page = ffi.C.getpagesize()
+    from, to = from + page - from % page, to - to % page
+    if from < to then
+        ffi.C.madvise(from, to - from, MADV_DONTNEED)
+    end
+end
+
+-- A new worker marks the two events of each of its free connections, which makes 3 MB resident. nginx clears an event before it uses
+-- it, so this returns those pages to the kernel. Call it before the worker accepts connections, while the free ones are in order.
+function internals.release_unused_events()
+    local first = ffi.C.ngx_get_connection(-1, nil)
+    ffi.C.ngx_free_connection(first)
+    local last, event_size = first, nil
+    while last.data ~= nil do
+        local following = ffi.cast(CONNECTION, last.data)
+        event_size = event_size or address_of(following.read) - address_of(last.read)
+        if address_of(following.read) - address_of(last.read) ~= event_size then
+            return
+        end
+        last = following
+    end
+    release_pages(address_of(first.read), address_of(last.read))
+    release_pages(address_of(first.write), address_of(last.write))
 end
 
 -- In the handshake: the cipher suites for TLS 1.2. Returns whether OpenSSL has one of them.

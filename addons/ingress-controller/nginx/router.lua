@@ -466,6 +466,7 @@ local function has_one_host()
 end
 
 function router.route()
+    state.await_documents()
     local var, document = ngx.var, routes()
     local path = has_one_host() and request_path.read()
     if document.global.closed then

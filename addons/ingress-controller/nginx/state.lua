@@ -21,6 +21,21 @@ function state.get(name, build)
     return known.value
 end
 
+-- A new nginx may accept a connection before the controller has posted its documents, of which the routes are the last. This lets the
+-- request wait for them. After one wait in vain, the worker's later requests do not wait.
+local AWAIT_SECONDS, AWAIT_STEP_SECONDS = 5, 0.01
+local awaits_documents = true
+function state.await_documents()
+    if not awaits_documents then
+        return
+    end
+    local deadline = ngx.now() + AWAIT_SECONDS
+    while not dict:get("routes.version") and ngx.now() < deadline do
+        ngx.sleep(AWAIT_STEP_SECONDS)
+    end
+    awaits_documents = false
+end
+
 local names = {["/configuration/routes"] = "routes", ["/configuration/backends"] = "backends",
                ["/configuration/backend-changes"] = "backend-changes", ["/configuration/avoided"] = "avoided",
                ["/configuration/certificates"] = "certificates", ["/configuration/gateway"] = "gateway"}
