@@ -170,7 +170,7 @@ static bool apiservers_are_upgraded(struct removal *removal, const char *address
 {
     cleanup_free char *prefix = mem_printf("upgraded-%llu-", (unsigned long long)revision);
     cleanup_free char *own = mem_printf(APISERVER_LEASES "%s%s", prefix, address ? address : "");
-    if (!storage_put_ttl(removal->storage, own, "{}", ANNOUNCEMENT_SECONDS, &removal->error))
+    if (!storage_put_ttl(removal->storage, own, "{}", ANNOUNCEMENT_SECONDS, NULL, &removal->error))
         return false;
     char **keys = storage_keys(removal->storage, APISERVER_LEASES, &removal->error);
     cleanup_strmap struct strmap present = {0};

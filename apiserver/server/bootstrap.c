@@ -37,6 +37,7 @@ static struct {
     const struct api_config *config;
     struct storage *storage;
     int64_t publishing_ms; /* how long the endpoints took last time */
+    uint64_t lease;        /* of this server's key; 0: none */
 } self;
 
 static const char *const system_namespaces[] = {"kube-system", "kube-public", "kube-node-lease",
@@ -139,14 +140,29 @@ static bool ensure_service(struct error **err)
 
 /* --- the living apiservers --- */
 
+/* Renews this server's key, and returns all keys as storage_keys() does. */
+static char **renew_own_key(struct error **err)
+{
+    /* The key must outlast the rest of this round and the next one, however slow the store is. */
+    int64_t ttl = LEASE_SECONDS + 2 * self.publishing_ms / 1000;
+    char **list = storage_renew_ttl(self.storage, self.lease, ttl) ? storage_keys(self.storage, APISERVER_LEASES, NULL) : NULL;
+    for (char **a = list; a && *a; a++)
+        if (same_text(*a, self.config->endpoint_address))
+            return list;
+    for (char **a = list; a && *a; a++)
+        free(*a);
+    free(list);
+    cleanup_free char *key = mem_printf(APISERVER_LEASES "%s", self.config->endpoint_address);
+    if (storage_put_ttl(self.storage, key, "{}", ttl, &self.lease, err))
+        return storage_keys(self.storage, APISERVER_LEASES, err);
+    self.lease = 0;
+    return NULL;
+}
+
 /* Sorted addresses, freed by the caller; NULL with an error. */
 static char **living_addresses(size_t *n, struct error **err)
 {
-    cleanup_free char *key = mem_printf(APISERVER_LEASES "%s", self.config->endpoint_address);
-    /* The key must outlast the rest of this round and the next one, however slow the store is. */
-    if (!storage_put_ttl(self.storage, key, "{}", LEASE_SECONDS + 2 * self.publishing_ms / 1000, err))
-        return NULL;
-    char **list = storage_keys(self.storage, APISERVER_LEASES, err);
+    char **list = renew_own_key(err);
     *n = 0;
     for (char **a = list; a && *a; a++) {
         if (is_ip(*a, 0))

@@ -110,9 +110,12 @@ struct cache *storage_add_cache(struct storage *s, const struct resource *r, boo
 void cache_release(struct cache *c); /* may be NULL */
 
 /* A key with a time to live, beside the objects (the addresses of living apiservers). Made or
- * renewed. key is below /registry/. */
+ * replaced. key is below /registry/. `used_lease` may be NULL. */
 bool storage_put_ttl(struct storage *s, const char *key, const char *value, int64_t ttl_seconds,
-                     struct error **err);
+                     uint64_t *used_lease, struct error **err);
+/* Gives that lease its whole time again, which writes nothing to the store's disk. False if the
+ * lease is gone or was granted for another time; the key must then be put again. */
+bool storage_renew_ttl(struct storage *s, uint64_t lease, int64_t ttl_seconds);
 /* The last parts of the keys below a prefix ("masterleases/"); an array ended by NULL, the caller
  * frees it and each. */
 char **storage_keys(struct storage *s, const char *prefix, struct error **err);

@@ -88,7 +88,7 @@ static void *run_upkeep(void *arg)
         unreadable_retry(s);
         pthread_mutex_lock(&s->mutex);
         if (!atomic_load(&s->stopping))
-            thread_cond_wait_until(&s->changed, &s->mutex, time_monotonic_ms() + 1000);
+            thread_cond_wait_until(&s->changed, &s->mutex, time_next_tick_ms(1000));
     }
     pthread_mutex_unlock(&s->mutex);
     return NULL;
@@ -165,11 +165,13 @@ void upkeep_forget_lease(struct storage *s, uint64_t id)
 /* --- keys with a time to live --- */
 
 bool storage_put_ttl(struct storage *s, const char *key, const char *value, int64_t ttl_seconds,
-                     struct error **err)
+                     uint64_t *used_lease, struct error **err)
 {
     uint64_t lease = grant(s, ttl_seconds, err);
     if (!lease)
         return false;
+    if (used_lease)
+        *used_lease = lease;
     cleanup_free char *full = mem_printf("%s%s", storage_prefix(), key);
     cleanup_buf struct buf body = {0};
     buf_addc(&body, '{');
@@ -180,6 +182,14 @@ bool storage_put_ttl(struct storage *s, const char *key, const char *value, int6
     cleanup_json cJSON *answer = NULL;
     return etcd_call(s->etcd, "/v3/kv/put", body.data, true, CALL_TIMEOUT_MS, &answer, err) ==
            ETCD_DONE;
+}
+
+bool storage_renew_ttl(struct storage *s, uint64_t lease, int64_t ttl_seconds)
+{
+    cleanup_free char *body = mem_printf("{\"ID\":\"%" PRIu64 "\"}", lease);
+    cleanup_json cJSON *answer = NULL;
+    return lease && etcd_call(s->etcd, "/v3/lease/keepalive", body, true, CALL_TIMEOUT_MS, &answer, NULL) == ETCD_DONE &&
+           (int64_t)etcd_uint(json_get(answer, "result"), "TTL") == ttl_seconds;
 }
 
 char **storage_keys(struct storage *s, const char *prefix, struct error **err)

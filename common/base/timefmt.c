@@ -166,6 +166,16 @@ int64_t time_monotonic_ms(void)
     return clock_micros(CLOCK_MONOTONIC) / 1000;
 }
 
+int64_t time_next_tick_ms(int64_t period_ms)
+{
+    return (time_monotonic_ms() / period_ms + 1) * period_ms;
+}
+
+int64_t time_until_tick_ms(int64_t period_ms)
+{
+    return period_ms - time_monotonic_ms() % period_ms;
+}
+
 char *time_human_duration(int64_t seconds, char out[TIME_TEXT_MAX])
 {
     /* The same steps as apimachinery's duration.HumanDuration, so that ages read alike. */

@@ -15,5 +15,10 @@ int64_t time_now_micros(void);  /* wall clock */
 int64_t time_monotonic_ms(void);
 int64_t time_monotonic_us(void);
 void time_sleep_ms(int64_t ms); /* signals do not shorten it */
+/* The next multiple of `period_ms` on the monotonic clock, and the time until then. Periodic checks
+ * that use these run together in all programs of a machine, so an idle processor wakes less often.
+ */
+int64_t time_next_tick_ms(int64_t period_ms);
+int64_t time_until_tick_ms(int64_t period_ms);
 /* Like kubectl's ages: "5s", "3m10s", "2d". */
 char *time_human_duration(int64_t seconds, char out[TIME_TEXT_MAX]);
