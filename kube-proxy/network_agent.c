@@ -149,7 +149,7 @@ static void *run_loop(void *argument)
         if (changes.network || lost_rules || time_monotonic_ms() >= due_ms)
             due_ms = sync_network(agent) ? time_monotonic_ms() + RESYNC_MS : 0;
         cni_repair_run(agent->cni, changes);
-        if (thread_sem_wait_until(&agent->changed, time_monotonic_ms() + KERNEL_WATCH_PERIOD_MS))
+        if (thread_sem_wait_until(&agent->changed, time_next_tick_ms(KERNEL_WATCH_PERIOD_MS)))
             due_ms = 0;
     }
     return NULL;

@@ -385,7 +385,7 @@ static void relist_again(void *arg)
         pool_run_for(k->workers, NO_NAMESPACE, collect_garbage, k);
     relist(k);
     if (!atomic_load(&k->stopping))
-        pool_run_after(k->pool, RELIST_MS, relist_again, k);
+        pool_run_after(k->pool, time_until_tick_ms(RELIST_MS), relist_again, k);
 }
 
 static void local_volumes_changed(void *userdata)

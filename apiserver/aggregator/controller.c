@@ -117,7 +117,7 @@ static void *follow_apiservices(void *arg)
 {
     unsigned long synced = 0;
     for (int64_t due_ms = 0; !component_stopping();) {
-        thread_sem_wait_until(&self.wake, time_monotonic_ms() + LOOK_EVERY_MS);
+        thread_sem_wait_until(&self.wake, time_next_tick_ms(LOOK_EVERY_MS));
         unsigned long generation = served_generation();
         if (!cache_follower_take(&self.follower) && generation == synced &&
             time_monotonic_ms() < due_ms)

@@ -11,6 +11,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/timefmt.h"
 #include "common/base/thread.h"
 #include "common/tls/sha256.h"
 #include "common/base/text.h"
@@ -214,7 +215,7 @@ static void *keep_up_to_date(void *arg)
 {
     cleanup_free char *said = NULL;
     while (!component_stopping()) {
-        sleep(1);
+        time_sleep_ms(time_until_tick_ms(1000));
         cleanup_error struct error *err = NULL;
         if (self.reload)
             load_file(self.file, &err);

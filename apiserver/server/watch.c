@@ -205,7 +205,7 @@ static void *run_keeper(void *arg)
         if (buried)
             continue;
         /* When stopping, some are still being set up. */
-        thread_cond_wait_until(&all->wake, &all->mutex, time_monotonic_ms() + (all->stopping ? 10 : faults_are_on ? FAULTY_WATCH_TICK_MS : 1000));
+        thread_cond_wait_until(&all->wake, &all->mutex, time_next_tick_ms(all->stopping ? 10 : faults_are_on ? FAULTY_WATCH_TICK_MS : 1000));
     }
     all->has_stopped = true;
     pthread_cond_signal(&all->stopped);

@@ -145,6 +145,15 @@ static bool is_check_due(const struct member *member, int64_t checked_ms)
            (member->index == current || !m->members[current].leads);
 }
 
+/* With a single endpoint there is no other member to move to, so the first check can wait. */
+static int pause_ms(const struct member *member)
+{
+    const struct etcd_client *c = member->monitor->client;
+    bool is_calm = c->server_count == 1 && !c->leaderless_since_ms && !c->waiting_since_ms &&
+                   !member->interrupted_ms;
+    return is_calm ? (int)time_until_tick_ms(CALM_PERIOD_MS) : URGENT_PERIOD_MS;
+}
+
 static void *monitor_member(void *arg)
 {
     struct member *member = arg;
@@ -158,7 +167,7 @@ static void *monitor_member(void *arg)
             checked_ms = time_monotonic_ms();
         }
         if (!m->stopping)
-            thread_cond_wait_until(&m->stopped, &m->lock, time_monotonic_ms() + URGENT_PERIOD_MS);
+            thread_cond_wait_until(&m->stopped, &m->lock, time_monotonic_ms() + pause_ms(member));
     }
     pthread_mutex_unlock(&m->lock);
     return NULL;

@@ -27,6 +27,7 @@
 #define STALLED_MS          1500 /* a watch that is this late may be dead: see restart_if_stalled() */
 #define TIDY_MS             10000
 #define LOOK_MS             250 /* how often deadlines are looked at */
+#define CALM_LOOK_MS        1000 /* while nobody waits; less than any deadline */
 #define NAMED_TIMEOUT_MS    3000 /* Kubernetes' limit for a resourceVersion that is not there yet */
 
 uint64_t storage_revision(struct storage *s)
@@ -268,7 +269,7 @@ static void *run_timer(void *arg)
     struct watch_progress progress = {0};
     pthread_mutex_lock(&s->mutex);
     while (!atomic_load(&s->stopping)) {
-        thread_cond_wait_until(&s->changed, &s->mutex, time_monotonic_ms() + LOOK_MS);
+        thread_cond_wait_until(&s->changed, &s->mutex, time_next_tick_ms(s->waiting ? LOOK_MS : CALM_LOOK_MS));
         int64_t now = time_monotonic_ms();
         struct waiter *late = NULL, *late_named = NULL, **link = &s->waiting;
         bool stalled = false;

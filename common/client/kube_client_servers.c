@@ -11,8 +11,10 @@
 #include "common/base/adaptive_timeout.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
+#include "common/linux/host_address.h"
 
 enum {
     CHECK_PERIOD_MS = 2000,
@@ -31,6 +33,7 @@ struct kube_servers {
     pthread_t thread;
     int stop_fd;
     struct adaptive_timeout timeout;
+    char *own_url; /* was found to have an address of this machine, or NULL */
 
     pthread_mutex_t lock; /* guards the members below */
     pthread_cond_t changed;
@@ -137,11 +140,35 @@ static bool check_server(struct kube_servers *s, const char *url, int64_t *longe
     return is_ready;
 }
 
-static void check_servers(struct kube_servers *s)
+/* On a cluster's only control plane, the one alternative is the same server at the machine's own
+ * address. */
+static bool is_only_own_address(struct kube_servers *s, const cJSON *alternatives)
+{
+    const char *current = s->current->url;
+    const char *url = alternatives->child->valuestring, *port = strrchr(url, ':');
+    const char *host = strstr(url, "://");
+    if (alternatives->child->next || !kube_server_is_local(current) || !host || port <= host ||
+        strcmp(port, strrchr(current, ':')) != 0)
+        return false;
+    if (s->own_url && same_text(url, s->own_url))
+        return true;
+    host += strspn(host, ":/");
+    host += *host == '[';
+    cleanup_free char *text = mem_strndup(host, (size_t)(port - host) - (port[-1] == ']'));
+    struct address address;
+    cleanup_free char *interface =
+        address_parse(text, &address) ? host_interface_of(&address, true) : NULL;
+    free(s->own_url);
+    s->own_url = interface ? mem_strdup(url) : NULL;
+    return interface != NULL;
+}
+
+static void check_servers(struct kube_servers *s, bool is_requested)
 {
     cleanup_json cJSON *alternatives = list_alternatives(s, s->current->url);
     int64_t longest_ms = 0;
-    if (!alternatives->child || check_server(s, s->current->url, &longest_ms))
+    if (!alternatives->child || (!is_requested && is_only_own_address(s, alternatives)) ||
+        check_server(s, s->current->url, &longest_ms))
         return;
     /* One of them may be the same dead machine under another address. */
     for (const cJSON *url = alternatives->child; url && alternatives->child->next;
@@ -166,17 +193,18 @@ static void *monitor_servers(void *servers)
     struct kube_servers *s = servers;
     pthread_mutex_lock(&s->lock);
     while (!s->stopping) {
+        bool is_requested = s->check_requested;
         s->check_requested = false;
         s->checks_started++;
         pthread_mutex_unlock(&s->lock);
-        check_servers(s);
+        check_servers(s, is_requested);
         pthread_mutex_lock(&s->lock);
         s->checks_finished++;
         pthread_cond_broadcast(&s->changed);
-        int64_t now = time_monotonic_ms();
+        int64_t soon = time_monotonic_ms() + CHECK_GAP_MS,
+                regular = time_next_tick_ms(CHECK_PERIOD_MS);
         while (!s->stopping &&
-               thread_cond_wait_until(&s->changed, &s->lock,
-                                      now + (s->check_requested ? CHECK_GAP_MS : CHECK_PERIOD_MS)))
+               thread_cond_wait_until(&s->changed, &s->lock, s->check_requested ? soon : regular))
             continue;
     }
     pthread_mutex_unlock(&s->lock);
@@ -243,5 +271,6 @@ void kube_servers_free(struct kube_servers *s)
     pthread_mutex_destroy(&s->lock);
     free(s->first_url);
     free(s->file);
+    free(s->own_url);
     free(s);
 }

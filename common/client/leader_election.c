@@ -314,11 +314,12 @@ static int64_t candidate_pause_ms(struct leader_election *e, int64_t began_ms)
     return left > 0 && left < pause ? left : pause;
 }
 
-/* Reading costs the store's disk nothing. */
+/* The apiserver answers from its cache. A late answer only keeps the longer lease for a while. */
 static bool has_rival_appeared(struct leader_election *e)
 {
     cleanup_error struct error *err = NULL;
-    cleanup_json cJSON *seen = kube_request_timeout(e->client, "GET", e->path, NULL, NULL, e->retry_period_ms, &err);
+    cleanup_free char *cached = mem_printf("%s?resourceVersion=0", e->path);
+    cleanup_json cJSON *seen = kube_request_timeout(e->client, "GET", cached, NULL, NULL, e->retry_period_ms, &err);
     return has_rival(seen);
 }
 
@@ -331,7 +332,7 @@ static bool wait_for_renewal(struct leader_election *e, bool has_renewed)
     }
     int64_t due_ms = time_monotonic_ms() + e->retry_period_ms + (has_renewed ? e->extra_ms : 0);
     while (e->min_lease_ms && due_ms - time_monotonic_ms() > 2 * (int64_t)e->retry_period_ms) {
-        if (!pause_ms(e, e->retry_period_ms))
+        if (!pause_ms(e, time_until_tick_ms(e->retry_period_ms)))
             return false;
         if (has_rival_appeared(e))
             return true;

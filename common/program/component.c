@@ -126,7 +126,7 @@ void component_wait(void)
     struct rest rest = {0};
     while (!atomic_load(&stopping)) {
         struct pollfd p = {.fd = stop_fd, .events = POLLIN};
-        int rc = poll(&p, 1, rest.looks == 0 ? SETTLED_MS : REST_PERIOD_MS);
+        int rc = poll(&p, 1, rest.looks == 0 ? SETTLED_MS : (int)time_until_tick_ms(REST_PERIOD_MS));
         if (rc < 0 && errno != EINTR)
             break;
         if (rc == 0) {

@@ -151,7 +151,7 @@ spec:
             - {name: readiness-probe, containerPort: 8181, protocol: TCP}
           readinessProbe:
             httpGet: {path: /ready, port: 8181}
-            periodSeconds: 1
+            periodSeconds: 5
             timeoutSeconds: 5 # a busy node must not lose its DNS server
           livenessProbe:
             httpGet: {path: /health, port: 8080}

@@ -206,7 +206,7 @@ spec:
             - {name: metrics, containerPort: 10254}
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
-            periodSeconds: 1
+            periodSeconds: 5
             timeoutSeconds: 5 # a busy node must not lose its ingress controller
           livenessProbe:
             httpGet: {path: /healthz, port: metrics}

@@ -19,6 +19,7 @@
 #include "etcd-lite/server/space.h"
 
 #define TICK_MS 100
+#define IDLE_TICK_MS 500 /* of an only member; etcd looks for expired leases this often */
 #define PROGRESS_MS                                                                                \
     200 /* how often watchers that want it hear of a revision that brought them nothing */
 #define MAX_IN_FLIGHT    4 /* entries; what comes meanwhile goes into the next one together */
@@ -374,8 +375,16 @@ void server_note_restored(struct server *s)
     atomic_store(&s->wake_watches, true);
 }
 
+static void on_tick(uv_timer_t *timer);
+
 static void accept_op(struct server *s, struct op *op)
 {
+    if (op->kind == OP_PROPOSE || op->kind == OP_MEMBER) {
+        if (s->is_idle)
+            uv_timer_start(&s->tick, on_tick, TICK_MS, TICK_MS);
+        s->is_idle = false;
+        s->has_new_work = true;
+    }
     queue_push(!server_is_checked(s)    ? &s->unchecked
                : op->kind == OP_PROPOSE ? &s->unsent
                : op->kind == OP_MEMBER  ? &s->changes
@@ -462,6 +471,14 @@ static void watches_tick(struct server *s, int64_t now)
     }
 }
 
+/* A member without peers has no elections, and nothing times out while nothing waits. */
+static bool is_idle_alone(const struct server *s)
+{
+    const struct consensus_status raft = consensus_status(s->raft);
+    return !s->has_new_work && raft.n_servers == 1 && node_is_leader(s) && s->published && !raft.changing && !raft.storing_snapshot &&
+           !s->n_pending && !s->unchecked.head && !s->unsent.head && !s->changes.head && !s->waiting.head;
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct server *s = timer->data;
@@ -489,6 +506,10 @@ static void on_tick(uv_timer_t *timer)
     publish(s);
     watches_tick(s, now);
     server_work(s);
+    s->is_idle = !s->stopping && is_idle_alone(s);
+    s->has_new_work = false;
+    if (s->is_idle)
+        uv_timer_start(timer, on_tick, (uint64_t)time_until_tick_ms(IDLE_TICK_MS), TICK_MS);
 }
 
 static void *run_raft_loop(void *arg)

@@ -132,7 +132,7 @@ static void publish_upstream(void)
 static void *follow_resolver(void *unused)
 {
     for (;;) {
-        int64_t next_check_ms = time_monotonic_ms() + CHECK_PERIOD_MS;
+        int64_t next_check_ms = time_next_tick_ms(CHECK_PERIOD_MS);
         for (int64_t left; (left = next_check_ms - time_monotonic_ms()) > 0;)
             dns_relay_accept(state.listener, (int)left);
         publish_upstream();

@@ -694,7 +694,7 @@ static void *agent_main(void *arg)
             pthread_mutex_lock(&k->runtime_lock);
             bool pending = k->network_not_ready || k->runtime_not_ready;
             pthread_mutex_unlock(&k->runtime_lock);
-            a->runtime_due = now + (pending ? runtime_pause : 5000); /* while it comes up, pods wait for it */
+            a->runtime_due = pending ? now + runtime_pause : time_next_tick_ms(5000); /* while it comes up, pods wait for it */
             runtime_pause = backoff_double(runtime_pause, RUNTIME_PENDING_MS);
         }
         cleanup_error struct error *failure = NULL;

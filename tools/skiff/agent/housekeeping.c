@@ -16,7 +16,8 @@ void *housekeeping_run(void *unused)
                          machine_runs_pods(&machine);
     machine_clear(&machine);
     struct clock_watch clock = {0};
-    for (int64_t next_step_ms = 0; !component_stopping(); time_sleep_ms(PERIOD_MS)) {
+    for (int64_t next_step_ms = 0; !component_stopping();
+         time_sleep_ms(time_until_tick_ms(PERIOD_MS))) {
         if (clock_has_jumped(&clock)) {
             log_info("The clock was set; checking the certificates");
             maintenance_wake(true);

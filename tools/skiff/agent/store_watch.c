@@ -122,7 +122,7 @@ static void check(struct watch *watch, const struct machine *machine)
 void *store_watch_run(void *unused)
 {
     struct watch watch = {0};
-    for (; !component_stopping(); time_sleep_ms(DISK_INTERVAL_MS)) {
+    for (; !component_stopping(); time_sleep_ms(time_until_tick_ms(DISK_INTERVAL_MS))) {
         cleanup_machine struct machine machine = {0};
         if (!agent_load_machine(&machine, NULL))
             continue;
