@@ -168,12 +168,13 @@ int64_t time_monotonic_ms(void)
 
 int64_t time_next_tick_ms(int64_t period_ms)
 {
-    return (time_monotonic_ms() / period_ms + 1) * period_ms;
+    int64_t now = time_monotonic_ms();
+    return period_ms > 0 ? now - now % period_ms + period_ms : now;
 }
 
 int64_t time_until_tick_ms(int64_t period_ms)
 {
-    return period_ms - time_monotonic_ms() % period_ms;
+    return period_ms > 0 ? period_ms - time_monotonic_ms() % period_ms : 0;
 }
 
 char *time_human_duration(int64_t seconds, char out[TIME_TEXT_MAX])

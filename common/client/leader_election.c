@@ -29,6 +29,7 @@
  * which the leader removes now and then to see whether they are still there. */
 #define RIVAL_ANNOTATION "skiff.io/has-rival"
 #define FORGET_RIVAL_MS  600000
+#define RENEWAL_TICK_MS  10000 /* then, the Leases of a machine share a commit of its file system */
 
 #define SHORTEST_LEASE_MS 3000 /* see safe_ms() */
 #define LEASE_TIMEOUTS    3    /* an adaptive lease, in adaptive time-outs of a renewal */
@@ -331,6 +332,8 @@ static bool wait_for_renewal(struct leader_election *e, bool has_renewed)
         return pause_ms(e, MIN(pause, e->retry_period_ms));
     }
     int64_t due_ms = time_monotonic_ms() + e->retry_period_ms + (has_renewed ? e->extra_ms : 0);
+    if (has_renewed && e->extra_ms >= RENEWAL_TICK_MS)
+        due_ms -= due_ms % RENEWAL_TICK_MS;
     while (e->min_lease_ms && due_ms - time_monotonic_ms() > 2 * (int64_t)e->retry_period_ms) {
         if (!pause_ms(e, time_until_tick_ms(e->retry_period_ms)))
             return false;

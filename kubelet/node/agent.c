@@ -721,15 +721,15 @@ static void *agent_main(void *arg)
             if (now >= a->lease_due) {
                 bool ok = renew_lease(a, &lease_failure);
                 a->lease_failures = ok ? 0 : a->lease_failures + 1;
-                a->lease_due = now + (ok ? a->config.lease_seconds * 1000 / 4
-                                         : backoff_delay(200, 5000, a->lease_failures));
+                a->lease_due = ok ? time_next_tick_ms(a->config.lease_seconds * 1000 / 4)
+                                  : now + backoff_delay(200, 5000, a->lease_failures);
                 if (!ok)
                     log_debug(1, "Could not renew the lease", "err", error_message(lease_failure));
             }
             if (now >= a->status_due) {
                 bool ok = report_status(a, &status_failure);
                 pool_run(k->pool, collect_volumes, k);
-                a->status_due = now + (ok ? a->config.status_update_ms : 1000);
+                a->status_due = ok ? time_next_tick_ms(a->config.status_update_ms) : now + 1000;
                 if (!ok)
                     log_debug(1, "Could not report the node's status", "err", error_message(status_failure));
             }
