@@ -49,12 +49,12 @@ struct cached {
 struct recorder {
     struct kube_client *client;
     char *component, *host;
-    pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t work, idle;
     struct event *head, **tail;
     int queued;
-    bool busy, stop, started;
+    bool busy, stop;
+    bool started; /* the thread runs; it ends after IDLE_MS without events */
     /* The thread's own. */
     struct strmap cache; /* in the order of use */
 };
@@ -219,9 +219,11 @@ static void *write_queued_events(void *arg)
     struct recorder *r = arg;
     pthread_mutex_lock(&r->lock);
     for (;;) {
-        while (!r->head && !r->stop) {
+        enum { IDLE_MS = 2000 };
+        for (int64_t until = time_monotonic_ms() + IDLE_MS; !r->head && !r->stop;) {
             pthread_cond_broadcast(&r->idle);
-            pthread_cond_wait(&r->work, &r->lock);
+            if (!thread_cond_wait_until(&r->work, &r->lock, until))
+                break;
         }
         struct event *e = r->head;
         if (!e)
@@ -238,9 +240,22 @@ static void *write_queued_events(void *arg)
         pthread_mutex_lock(&r->lock);
         r->busy = false;
     }
+    r->started = false;
     pthread_cond_broadcast(&r->idle);
     pthread_mutex_unlock(&r->lock);
     return NULL;
+}
+
+/* With the lock held. If the system has no thread left, the events wait for the next call. */
+static void wake_writer(struct recorder *r)
+{
+    pthread_t thread;
+    if (r->started) {
+        pthread_cond_signal(&r->work);
+    } else if (r->head && thread_start(&thread, write_queued_events, r)) {
+        pthread_detach(thread);
+        r->started = true;
+    }
 }
 
 /* --- the public side --- */
@@ -255,7 +270,6 @@ struct recorder *recorder_new(struct kube_client *client, const char *component,
     thread_cond_init(&r->work);
     thread_cond_init(&r->idle);
     r->tail = &r->head;
-    r->started = thread_start(&r->thread, write_queued_events, r);
     return r;
 }
 
@@ -309,13 +323,13 @@ void recorder_event_from(struct recorder *r, const char *host, const cJSON *obje
     struct event *item = mem_alloc(sizeof(*item));
     item->json = e;
     pthread_mutex_lock(&r->lock);
-    bool full = r->queued >= QUEUE_MAX || r->stop || !r->started;
+    bool full = r->queued >= QUEUE_MAX || r->stop;
     if (!full) {
         *r->tail = item;
         r->tail = &item->next;
         r->queued++;
-        pthread_cond_signal(&r->work);
     }
+    wake_writer(r);
     pthread_mutex_unlock(&r->lock);
     if (full) {
         cJSON_Delete(e);
@@ -345,6 +359,7 @@ void recorder_flush(struct recorder *r, int timeout_ms)
 {
     int64_t until = time_monotonic_ms() + timeout_ms;
     pthread_mutex_lock(&r->lock);
+    wake_writer(r);
     while (r->started && (r->head || r->busy) && time_monotonic_ms() < until)
         thread_cond_wait_until(&r->idle, &r->lock, until);
     pthread_mutex_unlock(&r->lock);
@@ -356,10 +371,14 @@ void recorder_free(struct recorder *r)
         return;
     pthread_mutex_lock(&r->lock);
     r->stop = true;
-    pthread_cond_broadcast(&r->work);
+    wake_writer(r);
+    while (r->started)
+        pthread_cond_wait(&r->idle, &r->lock);
     pthread_mutex_unlock(&r->lock);
-    if (r->started)
-        pthread_join(r->thread, NULL);
+    for (struct event *e; (e = r->head); free(e)) {
+        r->head = e->next;
+        cJSON_Delete(e->json);
+    }
     STRMAP_EACH (e, &r->cache)
         cache_drop(r, e->value);
     strmap_clear(&r->cache, NULL);
