@@ -400,6 +400,9 @@ void component_exec(const struct component *component, const struct machine *mac
     cJSON_ArrayForEach (variable, variables)
         setenv(variable->string, variable->valuestring, 1);
     limit_thread_caches(component);
+    /* By default, Go lets the heap grow to twice what is in use. */
+    if (is(component, "containerd"))
+        setenv("GOGC", "50", 0);
     if (component_is_confined(component, machine))
         request_confinement(component, machine);
     cleanup_json cJSON *command = build_command(component, machine, given);
