@@ -348,7 +348,7 @@ static void describe_step(void *proxy, const char *resource, const char *key)
 static void clean_flows(struct proxy *p, bool avoided_changed)
 {
     for (size_t i = 0; i < p->family_count; i++) {
-        p->families[i].attempts.rules_changed |= p->rules_changed;
+        p->families[i].attempts.has_removal |= rules_take_removal(p->families[i].table.rules);
         struct rules_udp_list udp = rules_take_udp(p->families[i].table.rules);
         if (udp.count > 0) {
             cleanup_error struct error *err = NULL;

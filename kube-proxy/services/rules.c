@@ -7,6 +7,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/param.h>
 #include "common/base/fnv.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
@@ -57,6 +58,7 @@ struct rules {
     struct strmap chain_users;    /* of those chains -> how many Services use it */
     struct strmap own;            /* names of chains and sets that one Service has -> self */
     bool garbage;                 /* some of those may be left in the kernel without a Service */
+    bool has_removal;             /* see rules_take_removal() */
     struct buf declared, filled;  /* new chains and sets, and then rules */
     struct commands removed[RULES_MAP_COUNT], added[RULES_MAP_COUNT];
     struct strmap udp; /* frontend_key() -> struct rules_udp, of the frontends that changed */
@@ -582,6 +584,27 @@ static void note_problem(struct rules *r, const char *name, const struct applied
     strmap_put(&r->problems, name, problem);
 }
 
+/* Is every address and endpoint of `old` still in `s`, in the same role? */
+static bool keeps_all_paths(const struct proxy_service *old, const struct proxy_service *s)
+{
+    if (!old || !s || old == s || old->frontend_count != s->frontend_count || old->group_count != s->group_count)
+        return false;
+    for (size_t i = 0; i < s->frontend_count; i++) {
+        const struct proxy_frontend *a = &old->frontends[i], *b = &s->frontends[i];
+        if (!address_equal(&a->ip, &b->ip) || a->port != b->port || a->group != b->group ||
+            a->has_inside != b->has_inside || a->inside_group != b->inside_group || a->used_by != b->used_by)
+            return false;
+    }
+    for (size_t i = 0; i < s->group_count; i++) {
+        /* order_endpoints() has left those that stay in their places, unless there is affinity. */
+        struct proxy_group first = s->groups[i];
+        first.count = MIN(first.count, old->groups[i].count);
+        if (first.protocol != old->groups[i].protocol || !have_same_endpoints(&old->groups[i], &first))
+            return false;
+    }
+    return true;
+}
+
 static void render_service(struct rules *r, const char *name)
 {
     struct applied *a = strmap_get(&r->services, name);
@@ -594,6 +617,7 @@ static void render_service(struct rules *r, const char *name)
     bool changed = changes_pending(r) != changes_before;
     if (changed)
         strmap_add(&r->unconfirmed, name);
+    r->has_removal |= changed && !keeps_all_paths(old, a->service);
     if (changed || udp_changed) {
         note_udp(r, old);
         note_udp(r, a->service);
@@ -693,6 +717,7 @@ void rules_take_all(struct rules *r, struct buf *out)
 {
     render_dirty(r);
     drop_changes(r);
+    r->has_removal = true;
     strmap_clear(&r->chains, NULL);
     rules_print_maps(out, &r->options);
     STRMAP_EACH (e, &r->services) {
@@ -767,6 +792,14 @@ struct rules_udp_list rules_take_udp(struct rules *r)
     strmap_clear(&r->udp, free);
     rules_udp_sort(&list);
     return list;
+}
+
+bool rules_take_removal(struct rules *r)
+{
+    render_dirty(r);
+    bool has_removal = r->has_removal;
+    r->has_removal = false;
+    return has_removal;
 }
 
 void rules_recheck_udp(struct rules *r)

@@ -63,7 +63,7 @@ void stale_attempts_delete_now(int family, const struct rules *rules)
 
 void stale_attempts_run(struct stale_attempts *attempts, int family, const struct rules *rules)
 {
-    if (!attempts->rules_changed && attempts->suspects.count == 0)
+    if (!attempts->has_removal && attempts->suspects.count == 0)
         return;
     struct scan scan = {.rules = rules, .earlier = &attempts->suspects};
     delete_attempts(family, &scan);
@@ -74,5 +74,5 @@ void stale_attempts_run(struct stale_attempts *attempts, int family, const struc
 void stale_attempts_clear(struct stale_attempts *attempts)
 {
     strmap_clear(&attempts->suspects, NULL);
-    attempts->rules_changed = false;
+    attempts->has_removal = false;
 }

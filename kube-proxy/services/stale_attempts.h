@@ -9,13 +9,13 @@
 
 /* One for each IP family. Zero-initialized, it has nothing to do. */
 struct stale_attempts {
-    bool rules_changed;     /* set by the caller */
+    bool has_removal;       /* set by the caller, from rules_take_removal() */
     struct strmap suspects; /* IDs of the entries that were stale in the last run */
 };
 
 /* To be called about once a second, while the kernel's table matches `rules`. An entry is deleted
  * when two runs in a row find it stale, so a terminating endpoint has time to answer. It does
- * nothing unless the rules have changed or there are suspects. Failures are logged. */
+ * nothing unless an endpoint was removed or there are suspects. Failures are logged. */
 void stale_attempts_run(struct stale_attempts *attempts, int family, const struct rules *rules);
 /* Deletes all that are stale at this moment, for when a node is known not to answer. */
 void stale_attempts_delete_now(int family, const struct rules *rules);

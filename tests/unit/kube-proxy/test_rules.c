@@ -418,6 +418,28 @@ START_TEST(stale_udp_frontends_are_told)
 }
 END_TEST
 
+static bool removes_with(struct rules *r, const char *ip, const char *endpoints)
+{
+    cleanup_free char *text = mem_printf("{\"metadata\":{\"name\":\"a\",\"namespace\":\"b\"},\"spec\":{\"clusterIP\":"
+                                         "\"%s\",\"ports\":[{\"name\":\"p\",\"protocol\":\"TCP\",\"port\":80}]}}", ip);
+    cleanup_json cJSON *service = parse(text), *slice = slice_of("p", "TCP", 8080, endpoints);
+    rules_set(r, "b/a", proxy_service_build(service, (const cJSON *[]){slice}, 1, &here, AF_INET));
+    return rules_take_removal(r);
+}
+
+START_TEST(only_removals_need_a_search_for_stale_attempts)
+{
+    struct rules *r = rules_new(&options);
+    ck_assert(removes_with(r, "10.96.0.7", EP("10.244.1.5"))); /* the address may have been another's */
+    ck_assert(!removes_with(r, "10.96.0.7", EP("10.244.1.2") "," EP("10.244.1.5")));
+    ck_assert(removes_with(r, "10.96.0.7", EP("10.244.1.2") "," EP("10.244.1.6") "," EP("10.244.1.7")));
+    ck_assert(!rules_take_removal(r));
+    ck_assert(removes_with(r, "10.96.0.7", EP("10.244.1.2") "," EP("10.244.1.6")));
+    ck_assert(removes_with(r, "10.96.0.8", EP("10.244.1.2") "," EP("10.244.1.6")));
+    rules_free(r);
+}
+END_TEST
+
 START_TEST(numbers_are_the_same_in_every_process)
 {
     cleanup_buf struct buf a = {0}, b = {0};
@@ -452,6 +474,7 @@ int main(void)
     tcase_add_test(t, pods_of_two_services_stay_in_the_hairpin_set);
     tcase_add_test(t, an_address_belongs_to_one_service);
     tcase_add_test(t, stale_udp_frontends_are_told);
+    tcase_add_test(t, only_removals_need_a_search_for_stale_attempts);
     tcase_add_test(t, numbers_are_the_same_in_every_process);
     suite_add_tcase(s, t);
     return suite_run(s);
