@@ -122,6 +122,9 @@ static char *format_config(const struct machine *machine, const struct findings 
     /* A listing has the annotations of all pods, which can exceed the default of 16 MiB. */
     buf_adds(&out, "[grpc]\nmax_send_message_size = 536870912\n");
     toml_add_string(&out, "address", socket);
+    /* An idle collector wakes at intervals of its last pause divided by this; the default of 0.02
+     * makes that 20 times a second. */
+    buf_adds(&out, "[plugins.\"io.containerd.gc.v1.scheduler\"]\npause_threshold = 0.004\n");
     buf_adds(&out, "[debug]\nlevel = \"warn\"\n[" CRI "]\n");
     toml_add_string(&out, "sandbox_image", PAUSE_IMAGE);
     toml_add_bool(&out, "disable_apparmor", runtime_apparmor_support() != APPARMOR_WORKS);
