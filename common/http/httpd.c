@@ -73,6 +73,22 @@ static bool is_ours(const struct httpd_connection *c)
     return c->phase != HTTPD_HANDED && c->phase != HTTPD_UPGRADED;
 }
 
+static bool set_events(struct httpd_connection *c, int operation)
+{
+    uint32_t output = c->blocked || !c->is_plain_unix ? EPOLLOUT : 0;
+    struct epoll_event event = {.events = EPOLLIN | output | EPOLLRDHUP | EPOLLET, .data.ptr = c};
+    return epoll_ctl(c->loop->epoll, operation, c->fd, &event) == 0;
+}
+
+/* TCP reports room only after it had none. A Unix socket does so whenever its peer has read, which
+ * would wake the I/O thread once more for every response. */
+bool httpd_set_blocked(struct httpd_connection *c, bool blocked)
+{
+    bool has_changed = c->blocked != blocked;
+    c->blocked = blocked;
+    return !has_changed || !c->is_plain_unix || c->is_upgraded || set_events(c, EPOLL_CTL_MOD);
+}
+
 static void adopt(struct httpd_loop *l, struct httpd_connection *c)
 {
     c->next = l->connections;
@@ -81,8 +97,7 @@ static void adopt(struct httpd_loop *l, struct httpd_connection *c)
     c->link = &l->connections;
     l->connections = c;
     httpd_budget_note_growth(l, HTTPD_CONNECTION_BYTES);
-    struct epoll_event event = {.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data.ptr = c};
-    if (atomic_load(&l->server->stopping) || epoll_ctl(l->epoll, EPOLL_CTL_ADD, c->fd, &event) != 0)
+    if (atomic_load(&l->server->stopping) || !set_events(c, EPOLL_CTL_ADD))
         httpd_close(c);
 }
 

@@ -227,8 +227,7 @@ bool httpd_send(struct httpd_connection *c, const char *bytes, size_t len)
             return false;
         if (n == 0) {
             buf_add(&c->unsent, bytes, len);
-            c->blocked = true;
-            return true;
+            return httpd_set_blocked(c, true);
         }
         bytes += n;
         len -= (size_t)n;
@@ -246,9 +245,8 @@ bool httpd_flush(struct httpd_connection *c)
         c->unsent.len -= (size_t)n;
         memmove(c->unsent.data, c->unsent.data + n, c->unsent.len);
     }
-    c->blocked = false;
     buf_free(&c->unsent);
-    return true;
+    return httpd_set_blocked(c, false);
 }
 
 /* --- from the beginning to the end --- */
@@ -264,6 +262,7 @@ struct httpd_connection *httpd_connection_new(struct httpd_loop *l, int fd,
     http_reader_start(&c->http1.parser, HTTP_REQUEST, c);
     c->http1.response = (struct httpd_response){.protocol = &http1_protocol, .connection = c};
     c->phase = l->server->files ? HTTPD_HANDSHAKE : HTTPD_READING;
+    c->is_plain_unix = from && from->sa_family == AF_UNIX && !l->server->files;
     char host[INET6_ADDRSTRLEN] = "";
     if (from && from->sa_family == AF_INET) {
         const struct sockaddr_in *in = (const struct sockaddr_in *)from;

@@ -127,6 +127,7 @@ struct httpd_connection {
     bool ended;   /* the client sends no more: after its last bytes there is the end to be read */
     bool blocked; /* the client takes no more now; what was given to send is kept */
     bool is_upgraded;
+    bool is_plain_unix;      /* a Unix socket without TLS */
     bool has_streamed;       /* the client may take any time to read what has been sent */
     bool more;               /* what is given to send now is followed by more: no need to hurry */
     struct read_ahead ahead; /* for TLS; in the loop's buffer until it is kept */
@@ -212,6 +213,8 @@ void httpd_hand_back(struct httpd_connection *c, enum httpd_phase phase, bool lo
 /* The I/O thread shall look at it. Something must keep the connection from being closed meanwhile:
  * its own mutex, or its stream's. */
 void httpd_look(struct httpd_connection *c);
+/* Sets c->blocked. False if the I/O thread would not be notified when there is room again. */
+bool httpd_set_blocked(struct httpd_connection *c, bool blocked);
 /* Is this the I/O thread that the connection belongs to? */
 bool httpd_on_thread_of(const struct httpd_connection *c);
 /* A request is answered. Before its connection is handed back. */
