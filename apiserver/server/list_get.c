@@ -270,8 +270,10 @@ static const char *item_rest(struct list *l, size_t i, size_t *len)
 
 static struct json_slice shown_item(const struct server_request *q, struct list *l, size_t i)
 {
+    const struct resource *r = q->pub.resource;
+    bool needs_object = q->pub.accept.form == FORM_OBJECT || (q->pub.accept.form == FORM_TABLE && l->include == TABLE_INCLUDE_OBJECT);
     l->shown = NULL;
-    return stored_shown_text(q->pub.resource, l->items[i], &l->unpacked);
+    return stored_shown_text(r->converts_only_names && !needs_object ? r->stored_as : r, l->items[i], &l->unpacked);
 }
 
 /* A response that is translated or audited afterwards must stay in one piece. */
@@ -297,12 +299,13 @@ static void print_objects(const struct server_request *q, struct list *l, struct
             const char *rest = item_rest(l, i, &len);
             buf_addc(b, '{');
             buf_add(b, rest, len);
+        } else if (!l->type.len) {
+            struct json_slice text = shown_item(q, l, i);
+            buf_add(b, text.at, json_slice_length(text));
         } else {
             cleanup_json cJSON *object = stored_view(r, l->items[i], NULL);
-            if (l->type.len) {
-                json_remove(object, "kind");
-                json_remove(object, "apiVersion");
-            }
+            json_remove(object, "kind");
+            json_remove(object, "apiVersion");
             json_print(object, b);
         }
         end_item(q, l);

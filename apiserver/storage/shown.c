@@ -14,23 +14,67 @@ static void choose_compared_fields(void)
     json_fields_add(&compared, "* -metadata.managedFields");
 }
 
-bool stored_needs_conversion(const struct resource *r, const struct stored *s)
+enum difference { NOT_COMPARED, DIFFERS_NOT, DIFFERS_IN_VERSION, DIFFERS_IN_CONTENT };
+/* An object remembers a result for each of a few versions, below the definition's serial. */
+enum { RESULT_BITS = 2, RESULTS = 5, SERIAL_SHIFT = RESULTS * RESULT_BITS };
+
+static size_t result_position(const struct resource *r)
 {
-    if (!resource_converts(r) || r->conversion)
-        return false;
-    if (r->stored_as)
-        return true;
-    uint32_t *remembered = (uint32_t *)&s->comparison; /* the serial, and one bit for the result */
-    uint32_t comparison = __atomic_load_n(remembered, __ATOMIC_RELAXED);
-    if (comparison >> 1 == r->origin->serial)
-        return comparison & 1;
+    for (size_t i = 0; r->stored_as && i < r->origin->version_count; i++)
+        if (r->origin->versions[i] == r)
+            return i + 1;
+    return r->stored_as ? RESULTS : 0;
+}
+
+static enum difference find_difference(const struct resource *r, const struct stored *s)
+{
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, choose_compared_fields);
     cleanup_json cJSON *object = json_parse_fields(s->json, s->len, &compared, NULL);
     cleanup_json cJSON *shown = resource_from_stored(r, object, NULL);
-    bool differs = !json_equal(object, shown);
-    __atomic_store_n(remembered, r->origin->serial << 1 | differs, __ATOMIC_RELAXED);
-    return differs;
+    if (json_equal(object, shown))
+        return DIFFERS_NOT;
+    if (!json_str(object, "apiVersion") || !json_str(shown, "apiVersion"))
+        return DIFFERS_IN_CONTENT;
+    json_map_set_str(object, "apiVersion", json_str(shown, "apiVersion"));
+    return json_equal(object, shown) ? DIFFERS_IN_VERSION : DIFFERS_IN_CONTENT;
+}
+
+static enum difference compare_with_shown(const struct resource *r, const struct stored *s)
+{
+    if (!resource_converts(r) || r->conversion)
+        return DIFFERS_NOT;
+    size_t position = r->origin ? result_position(r) : RESULTS;
+    if (position >= RESULTS)
+        return DIFFERS_IN_CONTENT;
+    uint32_t *remembered = (uint32_t *)&s->comparison, serial = r->origin->serial << SERIAL_SHIFT;
+    uint32_t results = __atomic_load_n(remembered, __ATOMIC_RELAXED);
+    if ((results ^ serial) >> SERIAL_SHIFT)
+        results = serial;
+    enum difference difference = results >> position * RESULT_BITS & ((1 << RESULT_BITS) - 1);
+    if (difference == NOT_COMPARED) {
+        difference = find_difference(r, s);
+        __atomic_store_n(remembered, results | difference << position * RESULT_BITS,
+                         __ATOMIC_RELAXED);
+    }
+    return difference;
+}
+
+bool stored_needs_conversion(const struct resource *r, const struct stored *s)
+{
+    return compare_with_shown(r, s) != DIFFERS_NOT;
+}
+
+/* False if the text has no apiVersion. */
+static bool copy_with_version(const struct resource *r, const struct stored *s, struct buf *out)
+{
+    struct json_slice version = json_slice_member(json_slice_of(s->json, s->len), "apiVersion");
+    if (!version.at)
+        return false;
+    buf_add(out, s->json, (size_t)(version.at - s->json));
+    buf_printf(out, "\"%s/%s\"", r->group, r->version);
+    buf_add(out, version.end, (size_t)(s->json + s->len - version.end));
+    return true;
 }
 
 cJSON *stored_view(const struct resource *r, const struct stored *s, struct error **err)
@@ -47,10 +91,13 @@ cJSON *stored_view(const struct resource *r, const struct stored *s, struct erro
 struct json_slice stored_shown_text(const struct resource *r, const struct stored *s,
                                     struct buf *scratch)
 {
-    if (!stored_needs_conversion(r, s))
+    enum difference difference = compare_with_shown(r, s);
+    if (difference == DIFFERS_NOT)
         return json_slice_of(stored_text(s, scratch), s->len);
-    cleanup_json cJSON *object = stored_view(r, s, NULL);
     buf_clear(scratch);
-    json_print(object, scratch);
+    if (difference != DIFFERS_IN_VERSION || !copy_with_version(r, s, scratch)) {
+        cleanup_json cJSON *object = stored_view(r, s, NULL);
+        json_print(object, scratch);
+    }
     return json_slice_of(scratch->data, scratch->len);
 }

@@ -79,6 +79,12 @@ static void cell_trimmed(cJSON *cells, const char *s)
     cell_str(cells, text);
 }
 
+static void add_after(struct buf *b, const char *separator, const char *text)
+{
+    buf_adds(b, separator);
+    buf_adds(b, text);
+}
+
 static void row_event(const cJSON *event, cJSON *cells)
 {
     cleanup_json cJSON *converted = NULL;
@@ -103,14 +109,14 @@ static void row_event(const cJSON *event, cJSON *cells)
         buf_addc(&object, (char)tolower((unsigned char)*p));
     const char *name = json_str_or(event, "involvedObject.name", "");
     if (*name)
-        buf_printf(&object, "/%s", name);
+        add_after(&object, "/", name);
     cleanup_buf struct buf source = {0};
     buf_adds(&source,
              first_of(json_str(event, "source.component"), json_str(event, "reportingComponent")));
     const char *instance =
         first_of(json_str(event, "source.host"), json_str(event, "reportingInstance"));
     if (*instance)
-        buf_printf(&source, ", %s", instance);
+        add_after(&source, ", ", instance);
 
     cell_age(cells, last);
     cell_str(cells, json_str(event, "type"));
@@ -123,6 +129,11 @@ static void row_event(const cJSON *event, cJSON *cells)
     cell_int(cells, count);
     cell_name(cells, event);
 }
+
+#define EVENT_ROW_FIELDS                                                                           \
+    "apiVersion type reason message count series source eventTime firstTimestamp lastTimestamp "   \
+    "involvedObject.kind involvedObject.name involvedObject.fieldPath reportingComponent "         \
+    "reportingInstance"
 
 #define EVENT_FIELDS                                                                               \
     NAMES("involvedObject.kind", "involvedObject.namespace", "involvedObject.name",                \
@@ -181,6 +192,7 @@ static struct resource resource_events = {
     .storage_prefix = "events",
     .columns = columns_event,
     .row = row_event,
+    .row_fields = EVENT_ROW_FIELDS,
     .field_selectors = EVENT_FIELDS,
     .field_value = event_field_value,
     .ttl_seconds = 3600,
@@ -248,6 +260,8 @@ static struct resource resource_events_v1 = {
     .storage_prefix = "events",
     .columns = columns_event,
     .row = row_event,
+    .row_fields = EVENT_ROW_FIELDS " regarding note reportingController deprecatedSource "
+                                   "deprecatedFirstTimestamp deprecatedLastTimestamp deprecatedCount",
     .field_selectors = EVENT_FIELDS,
     .field_aliases = aliases_event,
     .ttl_seconds = 3600,
@@ -255,6 +269,7 @@ static struct resource resource_events_v1 = {
     .stored_as = &resource_events,
     .from_stored = event_from_stored,
     .to_stored = event_to_stored,
+    .converts_only_names = true,
     .validate = validate_event_v1,
 };
 

@@ -4,7 +4,7 @@ import json
 import re
 import sys
 import zlib
-from api_checks import Api, check, check_equal, finish, named
+from api_checks import Api, check, check_equal, eventually, finish, named
 from protobuf_records import records
 
 PROTOBUF = "application/vnd.kubernetes.protobuf"
@@ -19,6 +19,7 @@ FORMS = {
 INITIAL_EVENTS = "watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
 PODS = "/api/v1/namespaces/default/pods"
 EVENTS = ("/api/v1/namespaces/default/events", "/apis/events.k8s.io/v1/namespaces/default/events")
+DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 # The cache packs more than 1,000 pods, and a response keeps at most 8 MB of its blocks unpacked.
 POD_COUNT, FILLER = 1050, 'a "quoted" <line> of é\n' * 400
 api = Api(*sys.argv[1:])
@@ -125,6 +126,30 @@ def check_shared_events(paths, name):
         watch.response.close()
 
 
+def check_versions():
+    """A custom resource is read twice in each version, because the first read decides how later ones are served."""
+    def version(name, *fields):
+        return {"name": name, "served": True, "storage": name == "v1",
+                "schema": {"openAPIV3Schema": {"type": "object", "properties": {field: {"type": "string"} for field in fields}}}}
+
+    def path(name):
+        return f"/apis/example.com/{name}/namespaces/default/notes"
+
+    def read(name):
+        return [(note["apiVersion"], note.get("a"), note.get("b")) for note in api.must("GET", path(name))["items"]]
+
+    names = [f"v{i}" for i in range(1, 8)]
+    versions = [version(name, "a", *["b"] * (i % 2 == 0)) for i, name in enumerate(names)]
+    api.must("POST", DEFINITIONS, {"metadata": {"name": "notes.example.com"}, "spec": {
+        "group": "example.com", "scope": "Namespaced", "names": {"plural": "notes", "kind": "Note"}, "versions": versions}})
+    eventually(lambda: "Established" in json.dumps(api.must("GET", f"{DEFINITIONS}/notes.example.com")["status"]))
+    for name, fields in (("one", {"a": FILLER}), ("two", {"a": FILLER, "b": "b"})):
+        api.must("POST", path("v1"), {"apiVersion": "example.com/v1", "kind": "Note", "metadata": {"name": name}, **fields})
+    wanted = [[(f"example.com/{name}", FILLER, None), (f"example.com/{name}", FILLER, None if i % 2 else "b")]
+              for i, name in enumerate(names)]
+    check("each version of a custom resource has its own apiVersion and fields", [read(name) for name in names * 2] == wanted * 2)
+
+
 pods, events = [f"web-{i:04}" for i in range(POD_COUNT)], [f"note-{i:03}" for i in range(20)]
 api.must("POST", "/api/v1/namespaces/default/serviceaccounts", named("default"))
 for name in pods:
@@ -139,4 +164,5 @@ check_websocket(PODS, len(pods))
 check_websocket(EVENTS[1], len(events))
 check_shared_events([PODS], pods[-1])
 check_shared_events(EVENTS, events[0])
+check_versions()
 finish()
