@@ -11,7 +11,7 @@ import objects
 import webhook
 from api_checks import MERGE, eventually
 from protobuf_records import records
-from server import Request, Server
+from server import Request, Server, sending_ms
 
 PROTOBUF = "application/vnd.kubernetes.protobuf"
 TYPED = f"{PROTOBUF},application/json"
@@ -126,6 +126,7 @@ def initial_stream(gzip):
                 if "RequestWatchProgress" not in str(failure):  # which etcd 3.4.23 lacks
                     raise
                 return None
+            server.response_bytes = (server.work / "events-0").stat().st_size
             return (server.cpu_ms() - began) / count
     return measure
 
@@ -141,6 +142,7 @@ def change_with_watchers(accept):
             for text in others:  # a change has reached all watchers before the next one
                 server.send([patch_status(server, text)])
                 wait_for(text)
+            server.response_bytes = (server.work / "events-0").stat().st_size // (1 + len(others))
             return (server.cpu_ms() - began) / len(others)
     return measure
 
@@ -183,13 +185,22 @@ def cell(times, ours):
     return f"{median} ({lowest}..{highest})" + (f" {statistics.median(times) / ours:5.1f}x" if ours else "")
 
 
+def sending_cell(name, server, ours):
+    """Only for rows in which sending is much of the work."""
+    if not name.startswith(("LIST", "Initial", "A change")):
+        return ""
+    ms = sending_ms(server, server.response_bytes, WATCHERS if "watchers" in name else 1)
+    return f"{ms:.3g} {ours / ms:4.1f}x"
+
+
 def main():
     servers = [Server(description, sys.argv[1]) for description in sys.argv[2:]]
     for server in servers:
         fill(server)
     time.sleep(3)  # what follows the writes is not counted
     print("CPU time of apiserver and store for one request, in ms: median (range), and how many times Skiff's that is")
-    print(f"{'':44}" + "".join(f"{server.name:>32}" for server in servers))
+    print("Sending: the CPU time to write Skiff's bytes to TLS connections, and how many times that Skiff takes")
+    print(f"{'':44}" + "".join(f"{server.name:>32}" for server in servers) + f"{'Sending':>14}", flush=True)
     for name, measure in ROWS.items():
         if not re.search(os.environ.get("ROWS", ""), name):
             continue
@@ -198,7 +209,7 @@ def main():
             sys.exit(f"Skiff refused the requests of this row: {name}")
         ours = statistics.median(times[0] for times in rounds)
         cells = [cell(times, ours if i else None) for i, times in enumerate(zip(*rounds))]
-        print(f"{name:44}" + "".join(f"{cell:>32}" for cell in cells), flush=True)
+        print(f"{name:44}" + "".join(f"{cell:>32}" for cell in cells) + f"{sending_cell(name, servers[0], ours):>14}", flush=True)
 
 
 main()

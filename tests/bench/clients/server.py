@@ -4,7 +4,9 @@ import ctypes
 import itertools
 import json
 import pathlib
+import statistics
 import subprocess
+import sys
 import time
 
 Request = collections.namedtuple("Request", "path accept gzip method body content_type",
@@ -17,12 +19,39 @@ def cpu_clock(pid):
     return clock.value
 
 
+def sending_ms(server, size, clients):
+    """The CPU time in which sender.py writes this many bytes to each client. They are curl, as for the servers."""
+    command = [sys.executable, pathlib.Path(__file__).with_name("sender.py"), server.pki]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as sender:
+        def ask(line):
+            print(line, file=sender.stdin, flush=True)
+            if not sender.stdout.readline():
+                raise SystemExit("sender.py has ended")
+
+        url, clock, readers = f"https://127.0.0.1:{int(sender.stdout.readline())}/", cpu_clock(sender.pid), []
+        for i in range(clients):
+            readers.append(subprocess.Popen(["curl", "--silent", "--no-buffer", "--cacert", f"{server.pki}/ca.crt", "--output",
+                                             server.work / f"events-{i}" if clients > 1 else "/dev/null", url]))
+            ask("accept")
+        times = []
+        for _ in range(21):
+            began = time.clock_gettime(clock)
+            ask(size)
+            if clients > 1:  # as in the rows, a change reaches all watchers before the next one
+                time.sleep(0.02)
+            times.append((time.clock_gettime(clock) - began) * 1000)
+    for reader in readers:
+        reader.wait()
+    return statistics.median(times)
+
+
 class Server:
     def __init__(self, description, work):
         self.name, self.url, self.pki, *pids = description.split(",")
         self.clocks = [cpu_clock(pid) for pid in pids]
         self.work = pathlib.Path(work)
         self.serial = itertools.count()
+        self.response_bytes = 0  # of the last response, as it was sent
 
     def cpu_ms(self):
         return sum(time.clock_gettime(clock) for clock in self.clocks) * 1000
@@ -32,7 +61,7 @@ class Server:
                    f"cacert={self.pki}/ca.crt", f"cert={self.pki}/admin.crt", f"key={self.pki}/admin.key",
                    f"output={output}", f'header="Accept: {request.accept}"',
                    "user-agent=bench",  # curl would get indented JSON
-                   r'write-out="%{http_code} %{http_version}\n"']
+                   r'write-out="%{http_code} %{http_version} %{size_download}\n"']
         if request.gzip:
             options.append('header="Accept-Encoding: gzip"')
         if request.body is not None:
@@ -51,7 +80,9 @@ class Server:
                 began = self.cpu_ms()
             answers += curl.stdout.readlines()
         used = self.cpu_ms() - began
-        if len(answers) != len(requests) or any(answer not in ("200 2\n", "201 2\n") for answer in answers):
+        self.response_bytes = int(answers[-1].split()[-1]) if answers[-1] else 0
+        answers = [answer.rpartition(" ")[0] for answer in answers]
+        if len(answers) != len(requests) or any(answer not in ("200 2", "201 2") for answer in answers):
             raise SystemExit(f"{self.name}: {requests[0].method} {requests[0].path}: status and version {collections.Counter(answers)}")
         return used / counted
 
