@@ -1,22 +1,19 @@
-/* Imports the bundled images with ctr, side by side.
+/* Imports the bundled images with ctr, one after the other, because they share a layer.
  * A label on each image holds the stamp of its archive. It is set last, so an import that was
  * interrupted is repeated. */
 #include "tools/skiff/node/images.h"
-#include <fcntl.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <zlib.h>
 #include "common/base/mem.h"
 #include "tools/skiff/base/console.h"
 #include "tools/skiff/base/files.h"
 #include "tools/skiff/base/process.h"
 #include "common/base/text.h"
 #include "tools/skiff/machine/kind_node.h"
+#include "tools/skiff/node/bundled_archive.h"
 #include "tools/skiff/node/containerd.h"
 #include "tools/skiff/node/image_repair.h"
 #include "tools/skiff/node/runtime.h"
 #include "common/base/timefmt.h"
-#include "tools/skiff/base/task.h"
 #include "tools/skiff/base/timeline.h"
 
 #define STAMP_LABEL   "skiff.dev/stamp"
@@ -50,29 +47,17 @@ char *images_stamp(const char *file)
     return text ? mem_strndup(text, strcspn(text, "\n")) : mem_strdup("");
 }
 
-/* containerd 1.6 imports no compressed archives. Returns a descriptor, or -1. */
-static int decompress(const char *path)
-{
-    gzFile in = gzopen(path, "rbe");
-    int out = in ? memfd_create("image", MFD_CLOEXEC) : -1, n = -1;
-    char chunk[1 << 16];
-    while (out >= 0 && (n = gzread(in, chunk, sizeof chunk)) > 0)
-        if (write(out, chunk, (size_t)n) != n)
-            break;
-    bool ok = in && gzclose(in) == Z_OK && n == 0 && lseek(out, 0, SEEK_SET) == 0;
-    if (!ok && out >= 0)
-        close(out);
-    return ok ? out : -1;
-}
-
 static bool import_image(const struct machine *machine, const char *socket,
-                         const struct image *image, const char *label, struct error **err)
+                         const struct image *image, const char *label, bool skips_known_blobs,
+                         struct error **err)
 {
-    cleanup_free char *plain = find_file(image->file, ".tar");
-    cleanup_free char *compressed = find_file(image->file, ".tar.gz");
-    cleanup_close int archive = plain        ? open(plain, O_RDONLY | O_CLOEXEC)
-                                : compressed ? decompress(compressed)
-                                             : -1;
+    cleanup_free char *path = find_file(image->file, ".tar");
+    if (!path)
+        path = find_file(image->file, ".tar.gz");
+    cleanup_free char *blobs = mem_printf("%s/io.containerd.content.v1.content/blobs/sha256",
+                                          settings_text(machine->settings, "containerd.root"));
+    cleanup_close int archive =
+        path ? bundled_archive_open(path, skips_known_blobs ? blobs : NULL) : -1;
     if (archive < 0) {
         error_setf(err, "the archive of %s is missing or damaged; install Skiff again",
                    image->name);
@@ -114,23 +99,18 @@ static bool is_wanted(const struct machine *machine, const struct image *image, 
     return set == IMAGES_OF_NODE && one_of(image->name, images_bundled_names());
 }
 
-struct import {
-    const struct machine *machine;
-    const struct image *image;
-    const struct listing *present;
-    struct task task;
-};
-
-static bool import_if_missing(const void *argument, struct error **err)
+static bool import_if_missing(const struct machine *machine, const struct image *image,
+                              const struct listing *present, struct error **err)
 {
-    const struct import *import = argument;
-    cleanup_free char *stamp = images_stamp(import->image->file);
+    cleanup_free char *stamp = images_stamp(image->file);
     cleanup_free char *label = mem_printf(STAMP_LABEL "=%s", stamp);
-    if (*stamp && strstr(buf_str(&import->present->text), label))
+    if (*stamp && strstr(buf_str(&present->text), label))
         return true;
     int64_t began_us = time_now_micros();
-    bool ok = import_image(import->machine, import->present->socket, import->image, label, err);
-    timeline_add("import-image", import->image->name, began_us, ok);
+    /* A blob's file may belong to another namespace, or be collected meanwhile. */
+    bool ok = import_image(machine, present->socket, image, label, true, NULL) ||
+              import_image(machine, present->socket, image, label, false, err);
+    timeline_add("import-image", image->name, began_us, ok);
     return ok;
 }
 
@@ -139,22 +119,9 @@ bool images_import(const struct machine *machine, enum image_set set, struct err
     cleanup_free char *socket = containerd_socket(machine);
     struct listing present = {.socket = socket};
     bool ok = wait_until(machine_timeout_ms(machine), list_images, &present, err);
-    struct import imports[ARRAY_LEN(images)];
-    size_t count = 0;
-    for (size_t i = 0; ok && i < ARRAY_LEN(images); i++) {
-        if (!is_wanted(machine, &images[i], set))
-            continue;
-        struct import *import = &imports[count++];
-        *import = (struct import){
-            machine, &images[i], &present, {.run = import_if_missing, .argument = import}};
-        task_start(&import->task);
-    }
-    bool is_imported[ARRAY_LEN(images)];
-    for (size_t i = 0; i < count; i++)
-        is_imported[i] = task_finish(&imports[i].task, NULL);
-    /* Imports share temporary names in containerd, so only one that fails alone is an error. */
-    for (size_t i = 0; ok && i < count; i++)
-        ok = is_imported[i] || import_if_missing(&imports[i], err);
+    for (size_t i = 0; ok && i < ARRAY_LEN(images); i++)
+        if (is_wanted(machine, &images[i], set))
+            ok = import_if_missing(machine, &images[i], &present, err);
     buf_free(&present.text);
     return ok;
 }
@@ -167,10 +134,10 @@ bool images_import_one(const struct machine *machine, const char *name, struct e
         cleanup_free char *socket = containerd_socket(machine);
         cleanup_free char *stamp = images_stamp(images[i].file);
         cleanup_free char *label = mem_printf(STAMP_LABEL "=%s", stamp);
-        if (import_image(machine, socket, &images[i], label, NULL))
+        if (import_image(machine, socket, &images[i], label, false, NULL))
             return true;
         image_repair(machine, NULL);
-        return import_image(machine, socket, &images[i], label, err);
+        return import_image(machine, socket, &images[i], label, false, err);
     }
     error_setf(err, "%s does not come with Skiff; these images do: %s", name,
                images_bundled_names());
