@@ -10,9 +10,9 @@
 bool listeners_open(struct listeners *listeners, struct error **err)
 {
     static const char *const addresses[SOCKET_COUNT] = {[SOCKET_HTTP4] = "0.0.0.0:8080",
-                                                          [SOCKET_HTTP6] = "[::]:8080",
-                                                          [SOCKET_TLS4] = "0.0.0.0:8443",
-                                                          [SOCKET_TLS6] = "[::]:8443"};
+                                                        [SOCKET_HTTP6] = "[::]:8080",
+                                                        [SOCKET_TLS4] = "0.0.0.0:8443",
+                                                        [SOCKET_TLS6] = "[::]:8443"};
     bool ok = true;
     for (int i = 0; i < SOCKET_COUNT; i++) {
         listeners->fds[i] = -1;

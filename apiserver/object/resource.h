@@ -115,7 +115,7 @@ struct resource {
     cJSON *(*from_stored)(const struct resource *shown, const cJSON *stored);
     cJSON *(*to_stored)(const struct resource *stored, const cJSON *object);
     bool converts_only_names; /* so the stored form has the same metadata and table row */
-    bool validate_as_stored; /* what is wrong is told of the stored form */
+    bool validate_as_stored;  /* what is wrong is told of the stored form */
     /* Custom resources have `convert` instead of the hooks above, and `conversion` if it calls a
      * webhook (crd/conversion.h). */
     struct conversion *conversion;

@@ -100,10 +100,10 @@ struct server {
     struct op_queue unsent;
     struct op *pending[PENDING_BUCKETS]; /* by seq */
     size_t n_pending;
-    unsigned in_flight;                   /* entries of ours, not yet applied */
-    bool forward_blocked;                 /* the leader we know refused: wait for news */
-    bool is_idle;      /* the next tick is late, because this member is alone and has no work */
-    bool has_new_work; /* since the last tick */
+    unsigned in_flight;   /* entries of ours, not yet applied */
+    bool forward_blocked; /* the leader we know refused: wait for news */
+    bool is_idle;         /* the next tick is late, because this member is alone and has no work */
+    bool has_new_work;    /* since the last tick */
     uint64_t noop_proposed, noop_applied; /* terms */
     bool publish_in_flight, published;
 

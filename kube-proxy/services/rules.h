@@ -78,7 +78,8 @@ struct strmap rules_take_problems(struct rules *r);
 
 /* What changed since the last call. The caller clears it, before the next rules_set(). */
 struct rules_udp_list rules_take_udp(struct rules *r);
-/* May an address have lost an endpoint since the last call? False if Services have only gained some.
+/* May an address have lost an endpoint since the last call? False if Services have only gained
+ * some.
  */
 bool rules_take_removal(struct rules *r);
 /* Counts all UDP Services as changed: flows that began while the table was missing lead nowhere. */

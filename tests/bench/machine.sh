@@ -57,7 +57,7 @@ prerequisite "the ingress controller runs" on edge skiff kubectl -n ingress-ngin
     --timeout=$((30 * PATIENCE))s
 ingress_pod=$(pod_group ingress-nginx)
 
-sleep "$(sized 40 0)"
+sleep "$(sized 130 0)" # until the agent has recorded the new image, and the kubelet has collected the pod's sandbox
 sync --file-system "$MACHINES" # what the installation has left in the page cache
 used=$(cpu_us)
 read -r kb flushes < <(disk_counts)

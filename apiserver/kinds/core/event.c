@@ -260,8 +260,9 @@ static struct resource resource_events_v1 = {
     .storage_prefix = "events",
     .columns = columns_event,
     .row = row_event,
-    .row_fields = EVENT_ROW_FIELDS " regarding note reportingController deprecatedSource "
-                                   "deprecatedFirstTimestamp deprecatedLastTimestamp deprecatedCount",
+    .row_fields =
+        EVENT_ROW_FIELDS " regarding note reportingController deprecatedSource "
+                         "deprecatedFirstTimestamp deprecatedLastTimestamp deprecatedCount",
     .field_selectors = EVENT_FIELDS,
     .field_aliases = aliases_event,
     .ttl_seconds = 3600,

@@ -363,8 +363,8 @@ static void limit_thread_caches(const struct component *component)
     if (one_of(component->name, "etcd-lite,apiserver"))
         setenv("GLIBC_TUNABLES", "glibc.malloc.tcache_max=80:glibc.malloc.tcache_count=127", 0);
     else if (!one_of(component->name, "containerd,agent"))
-        setenv("GLIBC_TUNABLES", "glibc.malloc.tcache_max=80:glibc.pthread.stack_cache_size=1048576",
-               0);
+        setenv("GLIBC_TUNABLES",
+               "glibc.malloc.tcache_max=80:glibc.pthread.stack_cache_size=1048576", 0);
 }
 
 /* A restart in the middle of this would leave temporary files behind, so it has to wait. */
