@@ -2,7 +2,9 @@
 # Sourced after tests/tools/machines.sh: the demo on the machine "edge", behind its Ingress.
 
 demo_kubectl() { on edge skiff kubectl --namespace my-nest-app "$@"; }
-demo_answers() { curl --silent --fail --max-time 10 --noproxy '*' --output /dev/null --header 'Host: my-nest-app.local' "http://${ADDRESS[edge]}/"; }
+demo_answers() {
+    curl --silent --fail --max-time 10 --noproxy '*' --output /dev/null --header 'Host: my-nest-app.local' "http://${ADDRESS[edge]}/"
+}
 
 # start_demo REPLICAS
 start_demo() {

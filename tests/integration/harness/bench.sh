@@ -3,7 +3,8 @@
 # suite: name=bench-api tier=full seconds=77 needs=uninstrumented covers=tests/bench arguments=api,clients,builds,custom,policies
 # suite: name=bench-store tier=full seconds=127 needs=uninstrumented covers=tests/bench arguments=start,store,store_bounds,elections
 # suite: name=bench-scale tier=full seconds=279 needs=uninstrumented covers=tests/bench arguments=controllers,failing,scale,proxy,envtest
-# suite: name=bench-nodes tier=full seconds=330 needs=uninstrumented covers=tests/bench arguments=memory,machine,small-machine,waterfall,boot,spans
+# suite: name=bench-nodes tier=full seconds=275 needs=uninstrumented covers=tests/bench arguments=memory,machine,waterfall,boot,spans
+# suite: name=bench-small-machine tier=full seconds=50 needs=uninstrumented covers=tests/bench arguments=small-machine
 # suite: name=bench-failover tier=full seconds=105 needs=uninstrumented covers=tests/bench arguments=failover
 # suite: name=bench-streams tier=full seconds=60 needs=uninstrumented covers=tests/bench arguments=streams
 # suite: name=bench-pods tier=full seconds=47 needs=cluster,uninstrumented,ipv4 covers=tests/bench arguments=pods,kubelet,flow,dns,ingress

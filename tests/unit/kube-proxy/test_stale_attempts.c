@@ -21,7 +21,7 @@ static void scan(void)
 static void use_endpoint(int number)
 {
     set_service("TCP", "", number, 1);
-    attempts.rules_changed = true;
+    attempts.has_removal = true;
 }
 
 static void silence_first_endpoint(void)
