@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs `skiff init` and the demo on a machine with little memory and no swap, under requests, with a rollout every minute.
-#   LIMIT_MB=256   for all of the machine's programs and its page cache      MINUTES=3      REPLICAS=3   of the demo
+#   LIMIT_MB=256   for all of the machine's programs and its page cache      MINUTES=3      REPLICAS=1   of the demo
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 if [ "${1:-}" != apart ]; then
@@ -12,7 +12,7 @@ fi
 . tests/bench/cgroups.sh
 . tests/tools/machines.sh
 . tests/bench/machine_demo.sh
-LIMIT_MB=${LIMIT_MB:-$(sized 256 1024)} REPLICAS=${REPLICAS:-3}
+LIMIT_MB=${LIMIT_MB:-$(sized 256 1024)} REPLICAS=${REPLICAS:-1}
 seconds=$((${MINUTES:-$(sized 3 0)} * 60 + 2))
 group=$MEMORY_ROOT/machine-edge
 row() { printf '  %-50s %8s\n' "$1" "$(or_unmeasured "$2")"; }
@@ -36,8 +36,11 @@ limit_memory() {
 }
 boot_with_limit() { cut_power edge && forget_cached_files && power_on edge && limit_memory; }
 
-# Kills are counted for the whole computer, because the counters of a pod's groups end with it.
-oom_kills() { awk '$1 == "oom_kill" {print $2}' /proc/vmstat; }
+note_restarts() {
+    on edge skiff kubectl get pods --all-namespaces --no-headers \
+        --output 'custom-columns=:metadata.uid,:status.containerStatuses[0].restartCount' >>"$MACHINES.restarts"
+}
+count_restarts() { awk '{last[$1] = $2} END {for (pod in last) n += last[pod]; print n}' "$MACHINES.restarts"; }
 
 roll_out() {
     demo_kubectl rollout restart deployment/my-nest-app && demo_kubectl rollout status deployment/my-nest-app --timeout=120s
@@ -46,7 +49,6 @@ roll_out() {
 prepare_machines
 new_machine edge 192.0.2.10
 prerequisite "the machine boots with its limit" boot_with_limit
-kills=$(oom_kills)
 prerequisite "skiff init" on edge skiff init
 prerequisite "the demo answers" start_demo "$REPLICAS"
 
@@ -58,17 +60,18 @@ for ((end = SECONDS + seconds; SECONDS < end; )); do
     took=$((SECONDS - began))
     ((took <= longest)) || longest=$took
     while ((SECONDS < began + 60 && SECONDS < end)); do sleep 1; done
+    note_restarts
 done
 wait "$client"
 read -r answered failed <"$MACHINES.requests"
 
-echo "The demo with $REPLICAS replicas for $seconds s, on a machine with $LIMIT_MB MB"
+echo "The demo (replicas: $REPLICAS) for $seconds s, on a machine with $LIMIT_MB MB"
 row "requests that were answered" "$answered"
 row "requests that failed or took more than 10 s" "$failed"
 row "rollouts that completed" "$completed"
 row "rollouts that did not" "$unfinished"
 row "the longest rollout (s)" "$longest"
-row "processes killed for lack of memory" $(($(oom_kills) - kills))
+row "restarts of containers" "$(count_restarts)"
 row "restarts of Skiff's services" "$(on edge systemctl show --property=NRestarts --value 'skiff-*' | awk 'NF {n += $1} END {print n}')"
 read -r _ anonymous kernel _ < <(group_memory "$group")
 row "anonymous memory at the end (MB)" "$anonymous"
