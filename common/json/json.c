@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/base/whole_number.h"
 
 /* For changes, which do not depend on what a trimmed tree has lost. */
 static inline cJSON *find_member(const cJSON *o, const char *key)
@@ -355,7 +356,7 @@ static void print_number(const cJSON *v, struct buf *b)
         buf_adds(b, v->valuestring);
     } else if (isnan(d) || isinf(d)) {
         buf_adds(b, "null");
-    } else if (d == floor(d) && fabs(d) < 9.2e18) {
+    } else if (is_whole_number(d) && fabs(d) < 9.2e18) {
         if (d < 0)
             buf_addc(b, '-');
         buf_add_uint(b, (uint64_t)fabs(d));

@@ -13,6 +13,7 @@
 #include "common/base/text.h"
 #include "common/base/utf8.h"
 #include "common/json/json_arena.h"
+#include "common/base/whole_number.h"
 
 enum { EVENT_METADATA_DEPTH = 3 }; /* {"object":{"metadata":{ */
 
@@ -215,7 +216,7 @@ static bool says_all(const char *digits, size_t len, bool whole, double value)
 {
     if (whole)
         return fabs(value) < 0x1p53;
-    if (value == floor(value))
+    if (is_whole_number(value))
         return fabs(value) < 0x1p63;
     return len <= EXACT_DIGITS + 1 && digits[len - 1] != '0' && fabs(value) >= 1e-4 &&
            !memchr(digits, 'e', len) && !memchr(digits, 'E', len);

@@ -18,6 +18,7 @@
 #include "common/base/quick_hash.h"
 #include "common/program/features.h"
 #include "common/program/metrics_refresh.h"
+#include "common/base/whole_number.h"
 
 struct series {
     struct series *next; /* in the hash bucket */
@@ -139,7 +140,7 @@ static void add_number(struct buf *out, double v)
         buf_adds(out, v > 0 ? "+Inf" : "-Inf");
     else if (isnan(v))
         buf_adds(out, "NaN");
-    else if (v == floor(v) && fabs(v) < 1e15)
+    else if (is_whole_number(v) && fabs(v) < 1e15)
         buf_printf(out, "%.0f", v);
     else
         buf_printf(out, "%.9g", v);

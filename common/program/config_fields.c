@@ -11,6 +11,7 @@
 #include "common/program/features.h"
 #include "common/program/unenforced.h"
 #include "common/program/validate_only.h"
+#include "common/base/whole_number.h"
 
 static const char *const go_types[] = {"string",
                                        "int32",
@@ -68,8 +69,8 @@ static bool join(const struct config_format *format, const cJSON *v, const struc
 static bool whole_number(const cJSON *v, enum config_value kind)
 {
     double limit = kind == CONFIG_INT32 ? 2147483648.0 : 9007199254740992.0;
-    return cJSON_IsNumber(v) && v->valuedouble == floor(v->valuedouble) &&
-           v->valuedouble >= -limit && v->valuedouble < limit;
+    return cJSON_IsNumber(v) && is_whole_number(v->valuedouble) && v->valuedouble >= -limit &&
+           v->valuedouble < limit;
 }
 
 static bool join_numbers(const struct config_format *format, const cJSON *v,
