@@ -61,7 +61,10 @@ copy_busybox() {
 
 # copy_node ROOTFS PROGRAM: Debian's Node.js reads some of its own modules from files, whose paths are in the program or its library.
 copy_node() {
-    local module
+    local module debian_libraries
+    # Debian's libraries have known versions and licences, so they are preferred to others that this machine finds first.
+    debian_libraries=$(dirname "$(ldd "$BASH" | grep -oE '/[^ ]+/libc\.so\.6')")
+    if LD_LIBRARY_PATH=$debian_libraries "$2" --version &>/dev/null; then local -x LD_LIBRARY_PATH=$debian_libraries; fi
     copy_program "$1" "$2" usr/bin/node
     { grep -aohE '/usr/share/nodejs/[[:alnum:]_./-]+\.js' "$2" "$1"/lib/*/libnode.so.* 2>/dev/null || true; } | sort -u | while read -r module; do
         [[ ! -e $SYSROOT$module ]] || install -D -m 644 "$SYSROOT$module" "$1$module"
