@@ -105,6 +105,8 @@ if (pod) {
     const name = pod.metadata.name;
     check('its log is read', (await core.readNamespacedPodLog({ namespace, name })) === 'said\n');
     const log = new Collected();
+    // The library leaves the abort as an unhandled error of the stream that it pipes from.
+    log.on('pipe', (source) => source.on('error', (e) => e.name === 'AbortError' || check('a followed log has no error', false, e.message)));
     const following = await new k8s.Log(config).log(namespace, name, 'c', log, { follow: true, tailLines: 1, timestamps: true });
     await until('and followed', () => /^\d{4}-.*Z said\n$/.test(log.text));
     following.abort();

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # nginx runs only once it is needed, and no request is lost to its start.
 # suite: tier=full seconds=15 covers=addons/ingress-controller,deploy/images
+[ "${1:-}" != --help ] || { sed -n '2s/^# //p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/integration/network/ingress/image.sh
 . tests/lib.sh
