@@ -8,7 +8,7 @@ const require = createRequire(process.env.MODULES + '/');
 const { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError, STMConflictError, NotCampaigningError } = require('etcd3');
 
 const patience = Number(process.env.PATIENCE ?? 4);
-const hosts = process.env.HOSTS.split(',');
+const hosts = process.env.HOSTS.replaceAll('127.0.0.1', 'localhost').split(','); // Node.js takes no address as a TLS server name
 const options = () => ({
   hosts,
   credentials: { rootCertificate: readFileSync(process.env.CA), certChain: readFileSync(process.env.CERT), privateKey: readFileSync(process.env.KEY) },
