@@ -1,7 +1,6 @@
 /* The archives are written by deploy/images/mkimage, so their members have short names and sizes in
  * octal: https://www.gnu.org/software/tar/manual/html_node/Standard.html */
 #include "tools/skiff/node/bundled_archive.h"
-#include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <zlib.h>
@@ -13,7 +12,7 @@ enum { BLOCK = 512, NAME_BYTES = 100, SIZE_AT = 124, SIZE_BYTES = 12, CHUNK = 64
 
 static bool is_known_blob(const char *header, const char *known_blobs)
 {
-    cleanup_free char *name = mem_strndup(header, strnlen(header, NAME_BYTES));
+    cleanup_free char *name = mem_strndup(header, NAME_BYTES);
     const char *digest = text_after(name, "blobs/sha256/");
     if (!known_blobs || !digest || !*digest)
         return false;
@@ -24,7 +23,7 @@ static bool is_known_blob(const char *header, const char *known_blobs)
 /* With `out` at -1, the bytes are skipped. */
 static bool copy_content(gzFile in, int out, const char *header)
 {
-    cleanup_free char *size = mem_strndup(header + SIZE_AT, strnlen(header + SIZE_AT, SIZE_BYTES));
+    cleanup_free char *size = mem_strndup(header + SIZE_AT, SIZE_BYTES);
     char chunk[CHUNK];
     for (size_t left = roundup(strtoull(size, NULL, 8), BLOCK); left > 0;) {
         int n = gzread(in, chunk, (unsigned)MIN(left, sizeof chunk));

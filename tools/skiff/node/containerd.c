@@ -31,6 +31,12 @@ char *containerd_database(const struct machine *machine)
                       settings_text(machine->settings, "containerd.root"));
 }
 
+char *containerd_blobs(const struct machine *machine)
+{
+    return mem_printf("%s/io.containerd.content.v1.content/blobs/sha256",
+                      settings_text(machine->settings, "containerd.root"));
+}
+
 char *containerd_socket(const struct machine *machine)
 {
     return mem_printf("%s/containerd.sock", settings_text(machine->settings, "containerd.state"));

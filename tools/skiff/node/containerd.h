@@ -8,9 +8,10 @@
 /* The kubelet's garbage collection keeps an image with this label. */
 #define PINNED_LABEL "io.cri-containerd.pinned=pinned"
 
-/* The caller frees the results of these three. */
+/* The caller frees the results of these four. */
 char *containerd_socket(const struct machine *machine);
 char *containerd_database(const struct machine *machine); /* the path of meta.db */
+char *containerd_blobs(const struct machine *machine);    /* their directory, for SHA-256 */
 /* For the fingerprint: the configuration with the candidates in place of what trials choose. */
 char *containerd_config(const struct machine *machine);
 /* Writes the configuration and the registries' files, and links the CNI plugins. */

@@ -47,8 +47,7 @@ static void forget_if_damaged(const struct machine *machine, const char *socket,
     const char *hex = text_after(digest, "sha256:");
     if (!hex)
         return;
-    cleanup_free char *path = mem_printf("%s/io.containerd.content.v1.content/blobs/sha256/%s",
-                                         settings_text(machine->settings, "containerd.root"), hex);
+    cleanup_free char *blobs = containerd_blobs(machine), *path = mem_printf("%s/%s", blobs, hex);
     cleanup_close int blob = open(path, O_RDONLY | O_CLOEXEC);
     if (blob < 0 ? errno != ENOENT || !is_missing(socket, digest) : !has_wrong_digest(blob, hex))
         return;

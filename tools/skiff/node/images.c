@@ -54,8 +54,7 @@ static bool import_image(const struct machine *machine, const char *socket,
     cleanup_free char *path = find_file(image->file, ".tar");
     if (!path)
         path = find_file(image->file, ".tar.gz");
-    cleanup_free char *blobs = mem_printf("%s/io.containerd.content.v1.content/blobs/sha256",
-                                          settings_text(machine->settings, "containerd.root"));
+    cleanup_free char *blobs = containerd_blobs(machine);
     cleanup_close int archive =
         path ? bundled_archive_open(path, skips_known_blobs ? blobs : NULL) : -1;
     if (archive < 0) {

@@ -152,7 +152,7 @@ static bool import_image(const struct machine *machine, const char *directory, c
 static bool delete_imported_files(const struct machine *machine, const char *directory)
 {
     cleanup_free char *old = mem_printf("%s/blobs/sha256", directory);
-    cleanup_free char *new = path_in_root(machine, CONTENT "/blobs/sha256");
+    cleanup_free char *new = containerd_blobs(machine);
     cleanup_names char **names = directory_names(old);
     bool all = true;
     for (char **name = names; *name; name++) {
