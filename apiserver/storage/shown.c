@@ -18,12 +18,15 @@ enum difference { NOT_COMPARED, DIFFERS_NOT, DIFFERS_IN_VERSION, DIFFERS_IN_CONT
 /* An object remembers a result for each of a few versions, below the definition's serial. */
 enum { RESULT_BITS = 2, RESULTS = 5, SERIAL_SHIFT = RESULTS * RESULT_BITS };
 
+/* RESULTS or more: none is remembered for this resource. */
 static size_t result_position(const struct resource *r)
 {
-    for (size_t i = 0; r->stored_as && i < r->origin->version_count; i++)
+    if (!r->stored_as)
+        return 0;
+    for (size_t i = 0; r->origin && i < r->origin->version_count; i++)
         if (r->origin->versions[i] == r)
             return i + 1;
-    return r->stored_as ? RESULTS : 0;
+    return RESULTS;
 }
 
 static enum difference find_difference(const struct resource *r, const struct stored *s)
@@ -44,7 +47,7 @@ static enum difference compare_with_shown(const struct resource *r, const struct
 {
     if (!resource_converts(r) || r->conversion)
         return DIFFERS_NOT;
-    size_t position = r->origin ? result_position(r) : RESULTS;
+    size_t position = result_position(r);
     if (position >= RESULTS)
         return DIFFERS_IN_CONTENT;
     uint32_t *remembered = (uint32_t *)&s->comparison, serial = r->origin->serial << SERIAL_SHIFT;

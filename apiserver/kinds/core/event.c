@@ -79,12 +79,6 @@ static void cell_trimmed(cJSON *cells, const char *s)
     cell_str(cells, text);
 }
 
-static void add_after(struct buf *b, const char *separator, const char *text)
-{
-    buf_adds(b, separator);
-    buf_adds(b, text);
-}
-
 static void row_event(const cJSON *event, cJSON *cells)
 {
     cleanup_json cJSON *converted = NULL;
@@ -109,14 +103,14 @@ static void row_event(const cJSON *event, cJSON *cells)
         buf_addc(&object, (char)tolower((unsigned char)*p));
     const char *name = json_str_or(event, "involvedObject.name", "");
     if (*name)
-        add_after(&object, "/", name);
+        buf_printf(&object, "/%s", name);
     cleanup_buf struct buf source = {0};
     buf_adds(&source,
              first_of(json_str(event, "source.component"), json_str(event, "reportingComponent")));
     const char *instance =
         first_of(json_str(event, "source.host"), json_str(event, "reportingInstance"));
     if (*instance)
-        add_after(&source, ", ", instance);
+        buf_printf(&source, ", %s", instance);
 
     cell_age(cells, last);
     cell_str(cells, json_str(event, "type"));
