@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# An idle control plane writes nothing to its store and keeps few threads, and still notices every change.
+# An idle control plane keeps its address without a new lease, has few threads, and still notices every change.
 #   STORE=etcd tests/integration/api/idle.sh    runs it on etcd
 # suite: tier=full seconds=35 covers=apiserver/server,common/client
 cd "$(dirname "$0")/../../.." || exit 1

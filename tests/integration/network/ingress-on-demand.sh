@@ -20,11 +20,9 @@ first_layer() { tar -xOf "build/images/$1.tar" manifest.json | jq -r '.[0].Layer
 check_equal "the add-ons' images share their first layer" "$(first_layer dns)" "$(first_layer ingress_controller)"
 
 plane_start
-k config view --flatten --raw >"$run/kubeconfig"
-: >"$WORK/controller.log" && chmod 666 "$WORK/controller.log" "$run/kubeconfig"
 echo "--- {apiVersion: v1, kind: Namespace, metadata: {name: ingress-nginx}}
 --- {apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: nginx}, spec: {controller: k8s.io/ingress-nginx}}" | apply
-run_controller
+run_first_controller
 check "the controller becomes ready without an Ingress" eventually 20 is_ready
 check "nginx does not run then" has_no_nginx
 check_output "the traffic page is empty" '"backends":\[\]' request --fail 'http://127.0.0.1:10254/traffic?namespace=default'

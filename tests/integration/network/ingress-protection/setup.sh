@@ -55,6 +55,11 @@ run_controller() {
         --publish-service=default/public --shutdown-grace-period=0s "$@" >>"$WORK/controller.log" 2>&1 &
     CONTROLLER=$!
 }
+run_first_controller() {
+    k config view --flatten --raw >"$run/kubeconfig"
+    : >"$WORK/controller.log" && chmod 666 "$WORK/controller.log" "$run/kubeconfig"
+    run_controller
+}
 restart_controller() { # flags
     kill "$CONTROLLER" && wait "$CONTROLLER"
     run_controller "$@"
@@ -85,8 +90,6 @@ start_controller() {
     } | apply
     k wait crd --all --for=condition=Established >/dev/null
     object GatewayClass skiff 'controllerName: skiff.local/gateway-controller' | apply
-    k config view --flatten --raw >"$run/kubeconfig"
-    : >"$WORK/controller.log" && chmod 666 "$WORK/controller.log" "$run/kubeconfig"
-    run_controller
+    run_first_controller
     check "the controller serves an Ingress" settle || { cat "$WORK/controller.log" && false; }
 }
