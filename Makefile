@@ -20,6 +20,7 @@
 #   make bench         Measure beside the peers (AGAINST=previous adds the previous release)
 #   make clean         Remove build/
 # Long tests, described in tests/README.md
+#   make test-everything   Run what a release needs; it continues after an interruption
 #   make conformance | chaos | fuzz | churn | coverage | test-sanitizers
 #   make test-kind | test-vm | test-debian | test-ipv6 | test-upgrade | test-release | test-failing-calls | test-extremes
 SHELL := /bin/bash
@@ -27,7 +28,7 @@ SHELL := /bin/bash
 MAKEFLAGS += --no-builtin-rules
 
 # These goals enter the Debian root by themselves, or do not need it.
-OUTSIDE_GOALS := help up down package archive node-image demo-image envtest release suites test test-all clean uninstall
+OUTSIDE_GOALS := help up down package archive node-image demo-image envtest release suites test test-all test-everything clean uninstall
 ifneq ($(filter-out $(OUTSIDE_GOALS),$(or $(MAKECMDGOALS),all)),)
 NEEDS_DEBIAN_ROOT := $(or $(shell DEBIAN_ROOT='$(DEBIAN_ROOT)' deploy/debian-root/run --is-needed),$(error Nothing was built))
 endif
@@ -79,7 +80,7 @@ CHAOS_SECONDS ?= 1800
 chaos:
 	@tests/chaos/run $(CHAOS_SECONDS) $(SEED)
 
-.PHONY: help up down package archive node-image demo-image envtest release install uninstall suites test test-all test-release test-kind test-vm test-debian test-ipv6 test-upgrade test-failing-calls bench conformance clean format
+.PHONY: help up down package archive node-image demo-image envtest release install uninstall suites test test-all test-everything test-release test-kind test-vm test-debian test-ipv6 test-upgrade test-failing-calls bench conformance clean format
 help:
 	@sed -n '/^#/!q; s/^# \{0,1\}//p' Makefile
 up:
@@ -114,6 +115,8 @@ test:
 	@tests/run $(SUITE) $(CHOSEN_SUITES)
 test-all:
 	@tests/run $(or $(SUITE),--all) $(CHOSEN_SUITES)
+test-everything:
+	@tests/everything
 test-ipv6:
 	@tests/platform/ipv6/run $(SUITE)
 test-debian:

@@ -36,5 +36,7 @@ timeout 1200 qemu-system-x86_64 -machine q35,accel=tcg,memory-backend=memory -cp
     -chardev "socket,id=share,path=$share/socket" -device vhost-user-fs-pci,chardev=share,tag=skiff </dev/null | tee "$share/console"
 grep -q '^exit status 0' "$share/console"
 status=$?
+sum=$(grep -E '^[0-9]+ passed, ' "$share/console")
 umount --lazy "$share" && rmdir "$share"
+tr -d '\r' <<<"$sum"
 exit $status
