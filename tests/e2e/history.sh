@@ -23,10 +23,8 @@ tells "its creation is one chain" '3 of 3 pods ready.*apiserver +Deployment web 
 'controller-manager +ReplicaSet web-\w+ created +\[queued.*Pod web-[-a-z0-9]+ created \(and 2 more\).*scheduler +bound to worker-. \(score.*'\
 'kubelet worker-. +.*sandbox [0-9.]+ m?s.*container web started.*ready.*kube-proxy +Service web: rules in place on [1-5] of 5 nodes' deployment/web
 # A node that applies the changes of several pods at once is counted below only one of them.
-# A busy machine may lose steps, but the history must then name the node.
 programmed_nodes() {
-    flow service/web -o json | jq -r '.history | [(.steps[] | select(.component == "kube-proxy") | .host),
-        (.gaps[].message | capture("^kube-proxy on (?<host>\\S+) could not deliver").host)] | unique | join(" ")'
+    flow service/web -o json | jq -r '[.history.steps[] | select(.component == "kube-proxy") | .host] | unique | join(" ")'
 }
 comes_to "and reaches every node" '^cp-1 cp-2 cp-3 worker-1 worker-2$' programmed_nodes || {
     flow service/web -o json | jq -c .history.gaps

@@ -21,7 +21,7 @@ struct given {
     bool removed;
 };
 struct sender {
-    const char *user, *component, *host, *credential, *pod;
+    const char *user, *component, *host, *credential, *instance, *pod;
     int64_t clock_ahead_us, dropped;
 };
 static const struct sender apiserver = {.component = "apiserver"};
@@ -86,6 +86,8 @@ static inline int send_report(struct collector *collector, struct sender sender,
     int64_t now = time_now_micros() + sender.clock_ahead_us;
     otlp_resource_string(&resource, "service.name", sender.component);
     otlp_resource_string(&resource, "host.name", sender.host ? sender.host : "claimed");
+    if (sender.instance)
+        otlp_resource_string(&resource, "service.instance.id", sender.instance);
     otlp_resource_int(&resource, "skiff.sent_unix_nano", now * 1000);
     otlp_resource_int(&resource, "skiff.spans.dropped", sender.dropped);
     if (given)

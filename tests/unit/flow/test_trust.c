@@ -76,6 +76,23 @@ START_TEST(a_proxy_keeps_its_host)
 }
 END_TEST
 
+START_TEST(a_proxy_may_renew_its_credential)
+{
+    cleanup_collector struct collector *collector = new_collector(MEBIBYTE);
+    struct sender proxy = {.user = PROXY, .component = "kube-proxy", .host = "worker-1"};
+    proxy.credential = "old";
+    proxy.instance = "first";
+    ck_assert_int_eq(send_report(collector, proxy, NULL), 200);
+    proxy.credential = "renewed";
+    ck_assert_int_eq(send_report(collector, proxy, NULL), 200);
+    proxy.instance = "restarted";
+    ck_assert_int_eq(send_report(collector, proxy, NULL), 200);
+    proxy.credential = "another node's";
+    proxy.instance = "another process";
+    ck_assert_int_eq(send_report(collector, proxy, NULL), 403);
+}
+END_TEST
+
 static void report_dns(struct collector *collector, const char *pod)
 {
     struct sender dns = {
@@ -258,6 +275,7 @@ int main(void)
     tcase_add_test(all, a_node_has_no_say_about_others);
     tcase_add_loop_test(all, a_users_traceparent_leads_to_no_step, 0, 2);
     tcase_add_test(all, a_proxy_keeps_its_host);
+    tcase_add_test(all, a_proxy_may_renew_its_credential);
     tcase_add_test(all, a_component_leaves_a_host_with_its_last_pod);
     tcase_add_test(all, a_node_that_floods_is_slowed_down_alone);
     tcase_add_loop_test(all, each_detail_needs_its_right, 0, 2);

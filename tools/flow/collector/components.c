@@ -134,12 +134,17 @@ static void note_drop(struct components *components, const cJSON *sign)
     *slot = drop;
 }
 
+static uint64_t instance_of(const cJSON *sign)
+{
+    return text_hash(TEXT_HASH_START, json_str_or(sign, "instance", ""));
+}
+
 void components_note(struct components *components, const cJSON *sign)
 {
     struct reporter *reporter = reporter_of(components, sign);
     if (!reporter)
         return;
-    uint64_t instance = text_hash(TEXT_HASH_START, json_str_or(sign, "instance", ""));
+    uint64_t instance = instance_of(sign);
     int64_t dropped = json_int(sign, "dropped", 0);
     int64_t age_ms = (time_now_micros() - json_int(sign, "time", 0)) / 1000;
     int64_t heard_ms = time_monotonic_ms() - (age_ms > 0 ? age_ms : 0);
@@ -172,8 +177,12 @@ void components_note_removal(struct components *components, const char *pod_uid)
 bool components_claim(struct components *components, const cJSON *sign, uint64_t credential)
 {
     struct reporter *reporter = reporter_of(components, sign);
-    if (!reporter ||
-        (is_alive(reporter) && reporter->credential && reporter->credential != credential))
+    if (!reporter)
+        return false;
+    bool is_same_process = json_str(sign, "instance") && instance_of(sign) == reporter->instance;
+    bool is_taken =
+        is_alive(reporter) && reporter->credential && reporter->credential != credential;
+    if (is_taken && !is_same_process)
         return false;
     reporter->credential = credential;
     return true;

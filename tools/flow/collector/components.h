@@ -28,7 +28,8 @@ void components_note(struct components *components, const cJSON *sign);
 void components_note_removal(struct components *components, const char *pod_uid);
 /* Returns whether this credential may report for the heartbeat's host. All kube-proxies have the
  * same user name, so the first credential to report for a host keeps it while its reports
- * continue. */
+ * continue. A process that has renewed its certificate or token is recognized by its instance, a
+ * random id that other nodes cannot read. */
 bool components_claim(struct components *components, const cJSON *sign, uint64_t credential);
 
 /* How many hosts run this component, counting those where it has been silent for a short time. */
