@@ -62,10 +62,10 @@ PARSERS = EXPOSED | {
 }
 MORE_TESTS = {
     "apiserver_request": "apiserver/test_*request*.c",
-    "cel_expression": "common/cel/*.c",
+    "cel_expression": "cel/*.c",
     "common_httpd": "common/httpd_*.h",
     "common_values": "common/test_json*.c",
-    "dns_message": "addons/dns/*.c",
+    "dns_message": "dns/*.c",
     "etcd-lite_json": "etcd-lite/test_msg.c",
     "scheduler_config": "scheduler/test_config*.c",
 }
@@ -140,7 +140,9 @@ def seeds_of(target: str) -> set[bytes]:
     includes = re.compile("|".join(f'"{header}.h"' for header in headers_of(target)))
     tests = [path for path in files("tests/unit/*/*.[ch]") if includes.search(path.read_text(errors="replace"))]
     if target in MORE_TESTS:
-        tests += files(f"tests/unit/{MORE_TESTS[target]}")
+        if not (more := files(f"tests/unit/{MORE_TESTS[target]}")):
+            raise SystemExit(f"tests/fuzz/targets.py: tests/unit/{MORE_TESTS[target]} matches no file")
+        tests += more
     tests = tests or files(f"tests/unit/{target.split('_')[0]}/*.c")
     findings = {path.read_bytes() for path in files(f"tests/fuzz/findings/{target}-*")}
     return findings | set(INPUTS.get(target, list)([*literals([source_of(target), *tests]), *samples(target)]))
