@@ -86,7 +86,7 @@ count() { "${CURL[@]}" "$API/api/v1/namespaces/$1/configmaps?limit=1&resourceVer
 memory() { memory_mb "${CP_APISERVER[0]}"; }
 
 ROWS=("GET one object, consistent" "GET one object, resourceVersion=0" create update "patch (merge)" "LIST 500 of $LISTED (limit=500)" "LIST all $LISTED")
-GOALS=(10 - 5 - - 20 -) # times the peer's rate
+GOALS=(- - 15 - - 50 -) # times the peer's rate
 declare -A result
 measure() { # whose
     local one=$API/api/v1/namespaces/default/configmaps/fixed-1

@@ -100,7 +100,7 @@ def measure_snapshot() -> None:
 
 
 def main() -> None:
-    print(f"{'envtest (goal: a ratio of 20)':40}{'Skiff':>12}{'Kubernetes':>12}{'ratio':>12}")
+    print(f"{'envtest (goal: a ratio of 30)':40}{'Skiff':>12}{'Kubernetes':>12}{'ratio':>12}")
     for title, measure, interval in (("start and stop, ms", milliseconds, 0.1), ("  without the library's pauses", milliseconds, 0.002),
                                      ("memory after the start, MB", megabytes, 0.1)):
         runs = [[measure(side, interval) for side in SIDES] for _ in range(int(ROUNDS))]
