@@ -4,13 +4,14 @@
 #              failover three-restarts three-chaos three-interrupted three-slow; by default the first two
 #   ONLY=REGEX chooses among the set-ups in tests/platform/kind/set-ups/table.txt
 #   KIND=sid   the kind of Debian unstable instead of Debian 13's; KIND=0.23.0 takes that release from conda-forge
+#   IMAGE_IS_BUILT=1   uses the node image that is in build/
 #   DEBUG=1    keeps a cluster that fails, and opens a shell at the end
 # suite: tier=full seconds=403 needs=host,docker covers=deploy/node-image,tools/skiff,tests/platform/kind
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 if [ "${1:-}" != apart ]; then
     { deploy/install tests/packages.txt deploy/dependencies/packages-docker.txt dnsmasq-base && tests/platform/kind/fetch trixie "${KIND:-trixie}" && tests/tools/helm &&
-        NO_LOAD=1 deploy/node-image/build && deploy/images/build busybox demo; } >&2 || exit 1
+        { [ -n "${IMAGE_IS_BUILT:-}" ] || NO_LOAD=1 deploy/node-image/build; } && deploy/images/build busybox demo; } >&2 || exit 1
     exec tests/tools/apart bash "$0" apart "$@"
 fi
 shift
