@@ -208,6 +208,9 @@ add_checks_of() {
     FAILED=$((FAILED + bad))
 }
 
+# stop_after STEP: a step that ends the test early must not leave it green.
+stop_after() { ((FAILED > 0)) || fail "the step $1 runs to its end"; }
+
 finish() {
     printf '%d passed, %d failed\n' "$PASSED" "$FAILED"
     [ "$FAILED" -eq 0 ] && [ "$PASSED" -gt 0 ]

@@ -28,7 +28,7 @@ check "a Docker engine loads the node image" prepare_engine || { finish; exit; }
 [ $# -gt 0 ] || set -- tutorial three-nodes
 for step; do
     echo "-- $step, with $(kind --version) (after $SECONDS s)"
-    "step_$step" || break
+    "step_$step" || { stop_after "$step" && break; }
 done
 [ -z "${DEBUG:-}" ] || bash
 finish

@@ -63,7 +63,7 @@ step_furnish || { finish; exit; }
 (($#)) || set -- up way_out proxy down init reset
 for step in packages "$@"; do
     echo "-- $step (after $SECONDS s)"
-    "step_$step" || break
+    "step_$step" || { stop_after "$step" && break; }
 done
 [ -z "${DEBUG:-}" ] || bash
 finish
