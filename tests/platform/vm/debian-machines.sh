@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Sourced by install.sh and arm64.sh: virtual machines that boot an image of tests/platform/vm/debian-image.
+# Sourced by the tests of virtual machines that boot an image of tests/platform/vm/debian-image.
 # The script sets `image` and ADDRESS (by name). The network that it runs in is the machines' router, at .1 of each subnet.
 . tests/tools/cluster.sh
 run=$PWD/build/cluster/machines
@@ -41,8 +41,27 @@ switch_on() {
         -append "console=$console quiet mitigations=off net.ifnames=0 systemd.hostname=$1 ip=$address::$subnet.1:255.255.255.0::eth0:none" \
         -drive "file=$image/disk,if=none,id=disk,format=raw,snapshot=on" -device virtio-blk-pci,drive=disk -device virtio-rng-pci \
         -netdev "tap,id=net,ifname=v-$1,script=no,downscript=no" \
-        -device "virtio-net-pci,netdev=net,romfile=,mac=52:54:00:5a:00:$(printf %02x "${address##*.}")" -daemonize
+        -device "virtio-net-pci,netdev=net,romfile=,mac=52:54:00:5a:00:$(printf %02x "${address##*.}")" -daemonize \
+        -monitor "unix:build/cluster/machines/$1.monitor,server,wait=off"
 }
+
+tell_qemu() { # name, commands for its monitor...
+    python3 - "build/cluster/machines/$1.monitor" "${@:2}" <<'END'
+import socket, sys
+with socket.socket(socket.AF_UNIX) as monitor:
+    monitor.connect(sys.argv[1])
+    monitor.sendall("".join(f"{command}\n" for command in sys.argv[2:]).encode())
+    answers = b""
+    while answers.count(b"(qemu) ") < len(sys.argv) - 1:
+        answers += monitor.recv(4096) or sys.exit("QEMU has ended")
+END
+}
+# The machine loses its memory, and with it all that its kernel has not written to the disk.
+cut_power() {
+    tell_qemu "$1" stop system_reset || return
+    ssh -F /dev/null -o ControlPath="build/cluster/machines/$1.ssh" -O exit "$1" 2>/dev/null || true
+}
+restore_power() { tell_qemu "$1" cont; }
 
 # on NAME COMMAND...: the machine's shell reads the command. VM_USER logs in instead of root.
 on() {
@@ -73,7 +92,7 @@ run_steps() {
     local step
     for step; do
         echo "-- $step (after $SECONDS s)"
-        "step_$step" || break
+        "step_$step" || { stop_after "$step" && break; }
     done
     if [ -n "${DEBUG:-}" ]; then
         echo "The machines still run. \`$0 apart STEP...\` repeats steps, \`$0 apart on NAME COMMAND\` runs a command, \`exit\` ends all."
