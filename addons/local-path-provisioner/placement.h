@@ -1,8 +1,9 @@
 /* Where a claim's volume goes. It does no I/O. */
 #pragma once
+#include "common/api/volumes.h"
 #include "common/json/json.h"
 
-#define PROVISIONER_NAME "rancher.io/local-path"
+#define PROVISIONER_NAME LOCAL_PATH_ADDON
 
 struct placement_request {
     const char *config; /* the text of config.json */

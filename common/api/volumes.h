@@ -23,6 +23,8 @@
 /* An annotation of such a volume: a node has reported its directory, so it is never created again.
  */
 #define LOCAL_VOLUME_CREATED "skiff.dev/directory-created"
+/* The provisioner that runs as a pod on kind's nodes, under the name of the one that kind has. */
+#define LOCAL_PATH_ADDON "rancher.io/local-path"
 /* In the FailedMount event of a pod whose volume's disk or directory is not there. */
 #define VOLUME_DATA_MISSING "waiting for the volume's data"
 /* Left by a resizer on a volume whose file system has not grown yet. */

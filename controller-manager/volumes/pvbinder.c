@@ -66,13 +66,21 @@ static const char *claim_phase(const cJSON *o)
 
 /* --- phases --- */
 
+/* The add-on of kind's nodes creates hostPath volumes, and enlarges them when their claim asks. */
+static bool is_of_local_path_addon(const cJSON *volume)
+{
+    const char *provisioner = meta_annotation(volume, VOLUME_PROVISIONED_BY);
+    return provisioner && same_text(provisioner, LOCAL_PATH_ADDON);
+}
+
 /* A bound claim keeps its capacity, unless it has asked for more and its volume is a local
  * directory, which needs no step on the node. */
 static void set_claim_capacity(cJSON *claim, const cJSON *volume, bool becomes_bound)
 {
     bool wants_more = quantity_text_value(json_str(claim, "spec.resources.requests.storage")) >
                       quantity_text_value(json_str(claim, "status.capacity.storage"));
-    if (becomes_bound || (wants_more && json_path(volume, "spec.local")))
+    bool is_directory = json_path(volume, "spec.local") || is_of_local_path_addon(volume);
+    if (becomes_bound || (wants_more && is_directory))
         json_set(claim, "status.capacity", json_dup(json_path(volume, "spec.capacity")));
     const char *before_resize = meta_annotation(volume, PRE_RESIZE_CAPACITY);
     struct quantity parsed;
@@ -89,7 +97,7 @@ static bool set_claim_status(struct controller *c, cJSON **claim, const char *ph
         json_set(changed, "status.accessModes", json_dup(json_path(volume, "spec.accessModes")));
         set_claim_capacity(changed, volume, strcmp(claim_phase(*claim), phase) != 0);
         if (same_text(claim_phase(*claim), phase) && !local_volume_is_ours(volume) &&
-            !json_equal_at(changed, *claim, "status.capacity"))
+            !is_of_local_path_addon(volume) && !json_equal_at(changed, *claim, "status.capacity"))
             report_improvement(c, *claim,
                                "The claim has its local volume's new size. In Kubernetes it gets "
                                "that size when a kubelet mounts the volume.");

@@ -189,6 +189,24 @@ START_TEST(a_claim_shows_the_size_before_an_unfinished_resize)
 }
 END_TEST
 
+/* Only the provisioner of kind's nodes enlarges hostPath volumes. */
+START_TEST(a_claim_grows_with_its_provisioned_host_path)
+{
+    struct cluster *c = begin();
+    add_volume(c, "v", "");
+    add_claim(c, "x/a", "");
+    wait_bound(c, "x/a", "v");
+    change(c, CLAIMS, "x/a", "{'spec':{'resources':{'requests':{'storage':'3Gi'}}}}");
+    change(c, VOLUMES, "v",
+           "{'spec':{'csi':null,'hostPath':{'path':'/v'},'capacity':{'storage':'3Gi'}}}");
+    fake_consistently(shows(c, CLAIMS, "x/a", "status.capacity.storage", "2Gi"));
+    change(c, VOLUMES, "v",
+           "{'metadata':{'annotations':{'" VOLUME_PROVISIONED_BY "':'rancher.io/local-path'}}}");
+    fake_eventually(shows(c, CLAIMS, "x/a", "status.capacity.storage", "3Gi"));
+    cluster_free(c);
+}
+END_TEST
+
 /* --- local-path volumes --- */
 
 /* Binds x/a to a volume whose directory the node reports. The caller frees the volume's name. */
@@ -320,6 +338,7 @@ int main(void)
     tcase_add_test(t, a_volume_that_is_being_deleted_is_not_bound);
     tcase_add_test(t, the_volume_of_a_claim_that_never_got_it_is_released);
     tcase_add_test(t, a_claim_shows_the_size_before_an_unfinished_resize);
+    tcase_add_test(t, a_claim_grows_with_its_provisioned_host_path);
     tcase_add_loop_test(t, a_local_volume_stays_until_its_directory_is_gone, 0, 2);
     tcase_add_test(t, a_local_volume_that_was_just_set_to_retain_stays);
     tcase_add_test(t, a_local_volume_waits_for_its_missing_node_until_it_is_deleted);
