@@ -30,11 +30,12 @@ listed() {
 }
 
 # unlisted_libraries SBOM FILE DIRECTORY: the libraries in the directory whose package, according to this machine's dpkg, the SBOM omits.
+# Debian 13, which the node image has, added "t64" to the names of some packages of Debian 12.
 unlisted_libraries() {
     local patterns owners
     mapfile -t patterns < <(find "$3" -type f -name '*.so.*' -printf "*/lib/$(gcc -print-multiarch)/%f\n" | sort -u)
-    owners=$(dpkg-query --search "${patterns[@]}" 2>/dev/null | grep -v '^diversion' | cut -d: -f1 | sort -u)
-    [[ -n $owners ]] && comm -23 - <(listed "$1" "$2" | cut -d' ' -f1 | sort -u) <<<"$owners"
+    owners=$(dpkg-query --search "${patterns[@]}" 2>/dev/null | grep -v '^diversion' | cut -d: -f1 | sed s/t64// | sort -u)
+    [[ -n $owners ]] && comm -23 - <(listed "$1" "$2" | cut -d' ' -f1 | sed s/t64// | sort -u) <<<"$owners"
 }
 
 # check_contents SBOM FILE SCRATCH_DIRECTORY
