@@ -12,6 +12,7 @@ cp tests/{everything,lib.sh} "$work/tests/"
 cp tests/tools/{steps.sh,run-suites,deadline.sh,faults,report.py} "$work/tests/tools/"
 cd "$work" || exit 1
 echo build >.gitignore
+install -D /bin/true deploy/install
 cat >Makefile <<'END'
 up:
 	@mkdir -p build/cluster/pki
