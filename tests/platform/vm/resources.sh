@@ -44,7 +44,9 @@ BURSTABLE='requests: {memory: 48Mi}, limits: {memory: 80Mi}'
 
 echo "-- LimitedSwap"
 check_empty "a node without swap space reports none" swap_capacity
-check "it gets some" on worker-2 sh -c 'fallocate -l 2G /disk/swap && chmod 600 /disk/swap && mkswap /disk/swap && swapon /disk/swap' || finish || exit 1
+# The kernel kills a container at its limit rather than wait for a slow disk to take its pages. zram takes them at once.
+check "it gets some" on worker-2 sh -ec 'modprobe zram; echo 2G >/sys/block/zram0/disksize; mkswap /dev/zram0; swapon /dev/zram0' ||
+    finish || exit 1
 check "the kubelet restarts" kubelet_flags worker-2 --swap-behavior=LimitedSwap --cpu-manager-policy=static --kube-reserved=cpu=100m
 swap=$(meminfo SwapTotal)
 check_equal "the Node reports its size" "$swap" "$(eventually_output 15 . swap_capacity)"
@@ -88,7 +90,7 @@ check "the same Burstable pod starts" pod burstable "$BURSTABLE"
 check_equal "it may not swap" 0 "$(swap_limit burstable)"
 kn exec burstable -- touch /tmp/fill
 check "and is killed at its memory limit" kn wait pod burstable '--for=jsonpath={.status.containerStatuses[0].state.terminated.reason}=OOMKilled' --timeout=30s
-check "the swap space is removed" on worker-2 swapoff /disk/swap
+check "the swap space is removed" on worker-2 swapoff /dev/zram0
 has_no_swap() { [ "$(k get node worker-2 -o 'jsonpath={.metadata.name}{.status.nodeInfo.swap}')" = worker-2 ]; }
 check "the Node no longer reports it" eventually 15 has_no_swap
 [ -z "${DEBUG:-}" ] || bash -i
