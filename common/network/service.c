@@ -409,6 +409,8 @@ static void add_port(struct builder *b, const cJSON *port)
         f.serving_group = add_serving_group(b, port, &candidates);
     candidates_clear(&candidates);
     add_frontend(b, f);
+    if (!has_outside)
+        return;
     f.group = local_outside ? local : all;
     f.masquerade = !local_outside;
     /* Local is for those who come from outside and may choose their node. */
