@@ -22,6 +22,7 @@
 #define STATES_FIFO   FLOATING_DIR "/states"
 #define PID_FILE      FLOATING_DIR "/keepalived.pid"
 #define VRRP_PID_FILE FLOATING_DIR "/vrrp.pid"
+#define BFD_PID_FILE  FLOATING_DIR "/bfd.pid"
 
 char *keepalived_config(const struct lan *lan, const cJSON *addresses)
 {
@@ -74,8 +75,17 @@ char *keepalived_config(const struct lan *lan, const cJSON *addresses)
     return buf_take(&config);
 }
 
+/* keepalived 2.3 locks the PID file of its BFD process even if it starts none, and takes a failure
+ * for another keepalived. A build without BFD refuses the option. Returns NULL for such a build. */
+static const char *bfd_option(const char *program)
+{
+    cleanup_buf struct buf help = {0};
+    process_run(ARGV(program, "--help"), -1, &help, NULL);
+    return strstr(buf_str(&help), "--bfd_pid") ? "--bfd_pid=" BFD_PID_FILE : NULL;
+}
+
 /* The empty environment keeps keepalived from sending its own notifications to systemd. */
-static void exec_keepalived(const char *program, pid_t parent)
+static void exec_keepalived(const char *program, const char *last_option, pid_t parent)
 {
     sigset_t none;
     sigemptyset(&none);
@@ -84,7 +94,7 @@ static void exec_keepalived(const char *program, pid_t parent)
         execve(program,
                (char **)ARGV(program, "--dont-fork", "--dont-respawn", "--vrrp", "--log-console",
                              "--no-syslog", "--use-file=" CONFIG_FILE, "--pid=" PID_FILE,
-                             "--vrrp_pid=" VRRP_PID_FILE),
+                             "--vrrp_pid=" VRRP_PID_FILE, last_option),
                (char *[]){NULL});
     _exit(127);
 }
@@ -99,8 +109,10 @@ bool keepalived_start(struct keepalived *keepalived, const char *config, struct 
     }
     /* It refuses to start if another process has the ID in a file that it has left behind. */
     if (!tree_remove(PID_FILE, NULL, err) || !tree_remove(VRRP_PID_FILE, NULL, err) ||
-        !tree_remove(STATES_FIFO, NULL, err) || !file_write(CONFIG_FILE, config, 0600, err))
+        !tree_remove(BFD_PID_FILE, NULL, err) || !tree_remove(STATES_FIFO, NULL, err) ||
+        !file_write(CONFIG_FILE, config, 0600, err))
         return false;
+    const char *bfd = bfd_option(program);
     pid_t parent = getpid();
     if (mkfifo(STATES_FIFO, 0600) != 0 ||
         (keepalived->states = open(STATES_FIFO, O_RDWR | O_NONBLOCK | O_CLOEXEC)) < 0 ||
@@ -109,7 +121,7 @@ bool keepalived_start(struct keepalived *keepalived, const char *config, struct 
         return false;
     }
     if (keepalived->pid == 0)
-        exec_keepalived(program, parent);
+        exec_keepalived(program, bfd, parent);
     return true;
 }
 
