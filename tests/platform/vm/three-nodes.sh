@@ -81,7 +81,8 @@ step_power_cuts() {
         check "  it is switched on" restore_power "$name"
         check "  and boots, and no unit fails" eventually 200 has_booted "$name" || return
         check "  and reports no problem" eventually 200 is_healthy "$name" || return
-        check "  its own apiserver has what was written meanwhile" on "$name" skiff kubectl get configmap "without-$name"
+        check "  its own apiserver has what was written meanwhile" \
+            k --server "https://${ADDRESS[$name]}:6443" get configmap "without-$name"
         check "  still only one machine has the address" eventually 30 has_one_holder "${MACHINES[@]}"
     done
     check "nothing that was written is lost" k get configmaps note "${MACHINES[@]/#/without-}"
