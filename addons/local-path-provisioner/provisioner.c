@@ -28,9 +28,9 @@ struct provisioner {
     struct recorder *recorder;
 };
 
-static bool names_this_provisioner(const cJSON *object, const char *annotation)
+static bool asks_for_this_provisioner(const cJSON *claim)
 {
-    const char *name = json_map_str(json_path(object, "metadata.annotations"), annotation);
+    const char *name = json_map_str(json_path(claim, "metadata.annotations"), CLAIM_PROVISIONER);
     return name && same_text(name, PROVISIONER_NAME);
 }
 
@@ -61,7 +61,7 @@ static bool overlaps(const cJSON *volume, const cJSON *other)
          is_inner = contains_directory(theirs, directory);
     if (is_outer && is_inner && json_equal_at(volume, other, "spec.claimRef.namespace"))
         return false;
-    return (is_outer || is_inner) && names_this_provisioner(other, VOLUME_PROVISIONED_BY) &&
+    return (is_outer || is_inner) && volume_is_provisioned_by(other, PROVISIONER_NAME) &&
            json_equal_at(volume, other, "spec.nodeAffinity");
 }
 
@@ -147,7 +147,7 @@ static bool expand(const struct provisioner *p, const cJSON *claim, struct error
     const char *wanted = json_str(claim, "spec.resources.requests.storage");
     cleanup_object struct kube_object *volume =
         informer_get(p->volumes, json_str_or(claim, "spec.volumeName", ""));
-    if (!volume || !names_this_provisioner(volume->json, VOLUME_PROVISIONED_BY) ||
+    if (!volume || !volume_is_provisioned_by(volume->json, PROVISIONER_NAME) ||
         !volume_is_bound_to(volume->json, claim) ||
         quantity_text_value(wanted) <=
             quantity_text_value(json_str(volume->json, "spec.capacity.storage")))
@@ -166,7 +166,7 @@ static bool sync_claim(const struct provisioner *p, const char *key, struct erro
         return true;
     if (*json_str_or(claim->json, "spec.volumeName", ""))
         return expand(p, claim->json, err);
-    if (!names_this_provisioner(claim->json, CLAIM_PROVISIONER) || provision(p, claim->json, err))
+    if (!asks_for_this_provisioner(claim->json) || provision(p, claim->json, err))
         return true;
     recorder_event(p->recorder, claim->json, "Warning", "ProvisioningFailed",
                    "failed to provision volume with StorageClass \"%s\": %s",
@@ -290,7 +290,7 @@ static bool delete_volume(const struct provisioner *p, const char *path, struct 
 static bool sync_volume(const struct provisioner *p, const char *name, struct error **err)
 {
     cleanup_object struct kube_object *cached = informer_get(p->volumes, name);
-    if (!cached || !names_this_provisioner(cached->json, VOLUME_PROVISIONED_BY))
+    if (!cached || !volume_is_provisioned_by(cached->json, PROVISIONER_NAME))
         return true;
     const cJSON *volume = cached->json;
     cleanup_free char *path = kube_path_new("v1", "persistentvolumes", NULL, name, NULL);

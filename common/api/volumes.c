@@ -48,10 +48,15 @@ char *volume_claim_key(const cJSON *volume)
                : NULL;
 }
 
-bool volume_is_deleted_with_claim(const cJSON *volume, const char *provisioner)
+bool volume_is_provisioned_by(const cJSON *volume, const char *provisioner)
 {
     const char *creator = json_map_str(json_path(volume, "metadata.annotations"), VOLUME_PROVISIONED_BY);
-    return creator && same_text(creator, provisioner) && *json_str_or(volume, "spec.claimRef.uid", "") &&
+    return creator && same_text(creator, provisioner);
+}
+
+bool volume_is_deleted_with_claim(const cJSON *volume, const char *provisioner)
+{
+    return volume_is_provisioned_by(volume, provisioner) && *json_str_or(volume, "spec.claimRef.uid", "") &&
            same_text(json_str_or(volume, "spec.persistentVolumeReclaimPolicy", ""), "Delete");
 }
 

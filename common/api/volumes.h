@@ -40,6 +40,7 @@ bool volume_names_claim(const cJSON *volume, const cJSON *claim);
 bool volume_is_bound_to(const cJSON *volume, const cJSON *claim);
 /* "namespace/name" of the claim that the volume names, or NULL. The caller frees it. */
 char *volume_claim_key(const cJSON *volume);
+bool volume_is_provisioned_by(const cJSON *volume, const char *provisioner);
 /* Whether this provisioner made the volume, and must delete it when its claim is deleted. */
 bool volume_is_deleted_with_claim(const cJSON *volume, const char *provisioner);
 /* Returns Kubernetes' message on why the volume does not fit the claim, or NULL if it fits. */

@@ -153,8 +153,7 @@ bool local_volume_provision(struct kube_client *client, struct recorder *recorde
 
 bool local_volume_is_ours(const cJSON *volume)
 {
-    const char *provisioner = meta_annotation(volume, VOLUME_PROVISIONED_BY);
-    return provisioner && !strcmp(provisioner, LOCAL_PROVISIONER);
+    return volume_is_provisioned_by(volume, LOCAL_PROVISIONER);
 }
 
 bool local_volume_grow(struct kube_client *client, struct recorder *recorder, const cJSON *volume,

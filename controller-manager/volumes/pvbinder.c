@@ -69,8 +69,7 @@ static const char *claim_phase(const cJSON *o)
 /* The add-on of kind's nodes creates hostPath volumes, and enlarges them when their claim asks. */
 static bool is_of_local_path_addon(const cJSON *volume)
 {
-    const char *provisioner = meta_annotation(volume, VOLUME_PROVISIONED_BY);
-    return provisioner && same_text(provisioner, LOCAL_PATH_ADDON);
+    return volume_is_provisioned_by(volume, LOCAL_PATH_ADDON);
 }
 
 /* A bound claim keeps its capacity, unless it has asked for more and its volume is a local
