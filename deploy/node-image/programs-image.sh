@@ -18,7 +18,7 @@ add_programs_image() {
         ln -s "/usr/lib/skiff/bin/${name#*:}" "$rootfs/usr/local/bin/${name%:*}"
     done
     chmod -R u+w,go=u-w "$rootfs"/{etc,usr} && chmod 755 "$rootfs"
-    IMAGE_ARCH=$ARCH IMAGE_VERSION=$(<"$ROOT/VERSION") "$DEPLOY/images/mkimage" "$rootfs" skiff.local/node-programs:1 \
+    IMAGE_ARCH=$ARCH "$DEPLOY/images/mkimage" "$rootfs" skiff.local/node-programs:1 \
         '{"Entrypoint": ["/usr/local/bin/kube-proxy"], "Env": ["PATH=/usr/local/bin:/usr/sbin:/usr/bin"]}' "$archive"
     sha256sum <"$archive" | cut -d' ' -f1 >"${archive%.tar}.stamp"
 }
