@@ -208,8 +208,16 @@ add_checks_of() {
     FAILED=$((FAILED + bad))
 }
 
-# stop_after STEP: a step that ends the test early must not leave it green.
-stop_after() { ((FAILED > 0)) || fail "the step $1 runs to its end"; }
+# call_steps STEP...: calls the functions step_STEP until one fails. A step that ends the test early does not leave it green.
+call_steps() {
+    local step
+    for step; do
+        echo "-- $step (after $SECONDS s)"
+        "step_$step" && continue
+        ((FAILED > 0)) || fail "the step $step runs to its end"
+        break
+    done
+}
 
 finish() {
     printf '%d passed, %d failed\n' "$PASSED" "$FAILED"

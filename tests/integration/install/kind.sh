@@ -26,9 +26,7 @@ shift
 . tests/platform/kind/versions.sh
 check "a Docker engine loads the node image" prepare_engine || { finish; exit; }
 [ $# -gt 0 ] || set -- tutorial three-nodes
-for step; do
-    echo "-- $step, with $(kind --version) (after $SECONDS s)"
-    "step_$step" || { stop_after "$step" && break; }
-done
+kind --version
+call_steps "$@"
 [ -z "${DEBUG:-}" ] || bash
 finish

@@ -61,9 +61,6 @@ prerequisite "a machine with Docker and a compiler" make_laptop
 step_furnish || { finish; exit; }
 [ -z "${RUNTIMES:-}" ] || use_other_runtimes
 (($#)) || set -- up way_out proxy down init reset
-for step in packages "$@"; do
-    echo "-- $step (after $SECONDS s)"
-    "step_$step" || { stop_after "$step" && break; }
-done
+call_steps packages "$@"
 [ -z "${DEBUG:-}" ] || bash
 finish

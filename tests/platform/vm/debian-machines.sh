@@ -87,13 +87,9 @@ etcd: {local: {extraArgs: {heartbeat-interval: 1000, election-timeout: 10000}}}
 YAML
 }
 
-# run_steps STEP...: calls the functions step_STEP until one fails. With DEBUG=1 a shell follows, while the machines still run.
+# run_steps STEP...: call_steps, and then the result. With DEBUG=1 a shell follows, while the machines still run.
 run_steps() {
-    local step
-    for step; do
-        echo "-- $step (after $SECONDS s)"
-        "step_$step" || { stop_after "$step" && break; }
-    done
+    call_steps "$@"
     if [ -n "${DEBUG:-}" ]; then
         echo "The machines still run. \`$0 apart STEP...\` repeats steps, \`$0 apart on NAME COMMAND\` runs a command, \`exit\` ends all."
         DEBUG='' bash
