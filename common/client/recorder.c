@@ -55,6 +55,7 @@ struct recorder {
     int queued;
     bool busy, stop;
     bool started; /* the thread runs; it ends after IDLE_MS without events */
+    bool gave_up; /* the API failed after `stop`, so the remaining events are dropped */
     /* The thread's own. */
     struct strmap cache; /* in the order of use */
 };
@@ -155,6 +156,7 @@ static bool send_with_retries(struct recorder *r, const char *method, const char
             pthread_mutex_unlock(&r->lock);
             continue;
         }
+        r->gave_up = stop && !permanent;
         pthread_mutex_unlock(&r->lock);
         error_move(err, e);
         e = NULL;
@@ -226,7 +228,7 @@ static void *write_queued_events(void *arg)
                 break;
         }
         struct event *e = r->head;
-        if (!e)
+        if (!e || r->gave_up)
             break;
         r->head = e->next;
         if (!r->head)
@@ -365,6 +367,7 @@ void recorder_flush(struct recorder *r, int timeout_ms)
     pthread_mutex_unlock(&r->lock);
 }
 
+/* Sends the events that still wait, until the API first fails. */
 void recorder_free(struct recorder *r)
 {
     if (!r)

@@ -134,18 +134,18 @@ START_TEST(retries_and_never_blocks)
     recorder_event(r, p, "Normal", "A", "a");
     recorder_flush(r, FAKE_PATIENCE_MS);
     ck_assert_int_eq(count_events(a), 1);
-    /* The API refuses for good: adding thousands takes no time, and freeing neither. */
+    /* The API keeps failing. Neither adding events nor stopping waits for a request for each of them. */
+    enum { FAILURES = 100000 };
     pthread_mutex_lock(&a->lock);
-    a->refuse_writes = true;
+    a->fail_requests = FAILURES;
     pthread_mutex_unlock(&a->lock);
-    int64_t start = time_monotonic_ms();
     for (int i = 0; i < 3000; i++) {
         cleanup_free char *name = mem_printf("p%d", i);
         cleanup_json cJSON *o = pod(name);
         recorder_event(r, o, "Normal", "B", "b");
     }
     recorder_free(r);
-    ck_assert_int_lt(time_monotonic_ms() - start, 10000);
+    ck_assert_int_lt(FAILURES - fake_counter(a, &a->fail_requests), 100);
     kube_client_free(c);
     fake_api_free(a);
 }
