@@ -22,6 +22,8 @@ PAUSE = int(os.environ.get("PAUSE", 75))  # longer than the minute after which k
 UPLOAD_PAUSE = min(PAUSE, 40)  # kubectl and nginx give up on a write after a minute
 ONLY = re.compile(os.environ.get("ONLY", ""))
 MEMORY_MB_PER_STREAM = 2
+# If all clients start at once on a slow machine, their TLS handshakes exceed kubectl's timeout.
+STARTING = threading.Semaphore(3)
 with open(f"{sandbox.WORK}/data", "rb") as file:
     DATA = memoryview(file.read())
 
@@ -59,6 +61,13 @@ class Client:
             self.start = (self.start + piece[:64])[:64]
             time.sleep(rate and len(piece) / rate)
 
+    def wait_until_connected(self):
+        with self.deadline(60 * PATIENCE):
+            if self.path.kind == "upload":
+                eventually(lambda: self.sent >= min(self.size, 100_000) or self.process.poll() is not None)
+            else:
+                self.read(1)
+
     def kill(self):
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.process.pid, signal.SIGKILL)
@@ -80,7 +89,10 @@ class Client:
 
 def transfer(path, size, pace):
     """Returns what is wrong, or None."""
-    client, wanted = Client(path, size, pace), hashlib.sha256(DATA[:size]).hexdigest()
+    with STARTING:
+        client = Client(path, size, pace)
+        client.wait_until_connected()
+    wanted = hashlib.sha256(DATA[:size]).hexdigest()
     with client.deadline(pace.pause + 60 * PATIENCE):
         if path.kind != "upload":
             client.read(pace.offset, pace.rate)
@@ -107,10 +119,7 @@ def check_readers(paths):
     cases = [(path, *case) for path in paths for case in draw_cases(path)]
     cases.sort(key=lambda case: (not case[3].pause, not case[3].rate))
     with ThreadPoolExecutor(len(cases) + 1) as pool:
-        results = []
-        for path, name, size, pace in cases:
-            results.append((name, pace, pool.submit(transfer, path, size, pace)))
-            time.sleep(0.2)
+        results = [(name, pace, pool.submit(transfer, path, size, pace)) for path, name, size, pace in cases]
         for name, pace, result in results:
             check(name, not result.result(), f"{pace} {result.result()}")
 

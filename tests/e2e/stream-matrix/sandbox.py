@@ -12,7 +12,11 @@ FAILURES = (subprocess.CalledProcessError,)
 
 
 def run(*command, text=None):
-    return subprocess.run(command, input=text or "", capture_output=True, text=True, check=True).stdout
+    try:
+        return subprocess.run(command, input=text or "", capture_output=True, text=True, check=True).stdout
+    except subprocess.CalledProcessError as error:
+        error.add_note(error.stderr)
+        raise
 
 
 def on(host, script):
