@@ -67,6 +67,6 @@ declared_seconds() { tests/tools/suites --commands --tier "$1" | awk '{sum += $3
 check "the quick tier is within its budget" test "$(declared_seconds quick)" -le 1150
 check "and so is all of CI" test "$(declared_seconds quick,ci)" -le 5000
 sections=$(sed -n 's/.*sections=(\(memory.*\))$/\1 store_bounds/p' tests/bench/run)
-check_equal "each section of make bench has a suite" "$(xargs -n 1 <<<"$sections" | sort)" \
-    "$(tests/tools/suites --commands | sed -n 's|.* tests/integration/harness/bench.sh ||p' | xargs -n 1 | sort)"
+check_equal "each section of make bench is tested" "$(xargs -n 1 <<<"$sections" | sort)" \
+    "$(tests/tools/suites --commands | cat - tests/conformance/run | sed -n 's|.* tests/integration/harness/bench.sh ||p' | xargs -n 1 | sort)"
 finish
