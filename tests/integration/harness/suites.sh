@@ -68,5 +68,6 @@ check "the quick tier is within its budget" test "$(declared_seconds quick)" -le
 check "and so is all of CI" test "$(declared_seconds quick,ci)" -le 5000
 sections=$(sed -n 's/.*sections=(\(memory.*\))$/\1 store_bounds/p' tests/bench/run)
 check_equal "each section of make bench is tested" "$(xargs -n 1 <<<"$sections" | sort)" \
-    "$(tests/tools/suites --commands | cat - tests/conformance/run | sed -n 's|.* tests/integration/harness/bench.sh ||p' | xargs -n 1 | sort)"
+    "$(tests/tools/suites --commands | cat - tests/conformance/run |
+        sed -n 's|.* tests/integration/harness/bench.sh ||p' | xargs -n 1 | sort)"
 finish
