@@ -22,7 +22,7 @@ PAUSE = int(os.environ.get("PAUSE", 75))  # longer than the minute after which k
 UPLOAD_PAUSE = min(PAUSE, 40)  # kubectl and nginx give up on a write after a minute
 ONLY = re.compile(os.environ.get("ONLY", ""))
 MEMORY_MB_PER_STREAM = 2
-# If all clients start at once on a slow machine, their TLS handshakes exceed kubectl's timeout.
+# Clients that all start at once can starve a slow machine's load balancer and apiservers.
 STARTING = threading.Semaphore(3)
 with open(f"{sandbox.WORK}/data", "rb") as file:
     DATA = memoryview(file.read())
