@@ -13,7 +13,9 @@ must "a write" write a
 must "a backup" on one skiff backup /root/a.tar.gz
 must "a later write" write b
 copy_file one spare a.tar.gz
-worker_follows() { grep -qF "${ADDRESS[$1]}" "$MACHINES/worker/etc/kubernetes/kubelet.conf" && on worker skiff status; }
+worker_finds() { grep -qF "${ADDRESS[$1]}" "$MACHINES/worker/etc/kubernetes/kubelet.conf"; }
+worker_follows() { worker_finds "$1" && on worker skiff status; }
+signal_kubelet() { on worker systemctl kill --kill-whom=main --signal="$1" skiff-kubelet; }
 
 echo "-- a trial"
 on spare nft 'add table ip trial; add chain ip trial in {type filter hook input priority 0;}; add rule ip trial in iif eth0 drop'
@@ -27,10 +29,14 @@ recovers "the control plane moves" worker_follows one
 check_fails "a restore finds it at its new address" '192.0.2.11 still runs' on spare skiff restore /root/a.tar.gz
 
 echo "-- a real restore"
+# A kubelet can wait for a silent server for so long that it misses the time without the original.
+must "the worker's kubelet is paused" signal_kubelet STOP
 cut_power one
 must "a restore while the original is off" on spare skiff restore /root/a.tar.gz
-recovers "the worker follows" worker_follows spare
+recovers "the worker finds it" worker_finds spare
 power_on one
+recovers "the original's API is back" on one skiff kubectl get --raw /readyz
+signal_kubelet CONT # the agent may be restarting it
 recovers "the original returns, and stops" is_fenced one spare
 check "the worker stays" worker_follows spare
 check "the original's data can be backed up" on one skiff backup

@@ -138,7 +138,7 @@ static int choose_server(const cJSON *urls, int64_t *now, bool *accepts, struct 
     return chosen;
 }
 
-bool api_search_run(struct machine *machine, int64_t *now, struct error **err)
+bool api_search_run(struct machine *machine, int64_t *now, bool *has_moved, struct error **err)
 {
     cleanup_json cJSON *urls = api_search_known(machine);
     int known = cJSON_GetArraySize(urls);
@@ -154,5 +154,6 @@ bool api_search_run(struct machine *machine, int64_t *now, struct error **err)
         return false;
     }
     const char *url = cJSON_GetArrayItem(urls, chosen)->valuestring;
+    *has_moved |= chosen >= known;
     return (chosen < known || replace_list(url, err)) && replace_first_server(machine, url, err);
 }

@@ -9,5 +9,6 @@ bool api_search_probe(const char *url, int64_t *now, struct error **err);
 /* The same for the cluster with this CA, in PEM. */
 bool api_search_probe_with(const char *url, const char *ca, int64_t *now, struct error **err);
 /* Finds an apiserver among the known and the discovered ones, and reads its clock. If the worker's
- * files name none that answers, they are rewritten. The caller holds the lock. */
-bool api_search_run(struct machine *machine, int64_t *now, struct error **err);
+ * files name none that answers, they are rewritten and *has_moved is set; it is never cleared.
+ * The caller holds the lock. */
+bool api_search_run(struct machine *machine, int64_t *now, bool *has_moved, struct error **err);

@@ -48,10 +48,10 @@ static bool recover_kubelet(const struct machine *machine, int64_t now, struct e
             services_restart(machine, "kubelet", err));
 }
 
-bool worker_maintain(struct machine *machine, bool renew, struct error **err)
+static bool maintain_credentials(struct machine *machine, bool renew, int64_t now,
+                                 struct error **err)
 {
-    int64_t now;
-    if (!api_search_run(machine, &now, err) || !recover_kubelet(machine, now, err))
+    if (!recover_kubelet(machine, now, err))
         return false;
     bool proxy_is_refused = is_refused(machine, PROXY_CERTIFICATE, now);
     cleanup_free char *proxy = file_text(PROXY_CERTIFICATE);
@@ -68,4 +68,29 @@ bool worker_maintain(struct machine *machine, bool renew, struct error **err)
            (!proxy_is_refused || !machine_runs_proxy(machine) ||
             services_restart(machine, "kube-proxy", err)) &&
            worker_credentials_fetch_token(machine, err);
+}
+
+static bool restart_if_running(const struct machine *machine, const char *name, struct error **err)
+{
+    if (!services_pid(machine, name))
+        return true;
+    log_info("Restarting a component with the control plane's new address", "component", name);
+    return services_restart(machine, name, err);
+}
+
+/* A running kubelet or kube-proxy uses the former address if that answers again. After a restore,
+ * that is another copy of the cluster, and the restored one would stop for lack of workers. The
+ * restart waits until the API accepts their certificates, because they need that to start. */
+bool worker_maintain(struct machine *machine, bool renew, struct error **err)
+{
+    static bool is_restart_due;
+    int64_t now;
+    if (!api_search_run(machine, &now, &is_restart_due, err) ||
+        !maintain_credentials(machine, renew, now, err))
+        return false;
+    if (is_restart_due && (!restart_if_running(machine, "kubelet", err) ||
+                           !restart_if_running(machine, "kube-proxy", err)))
+        return false;
+    is_restart_due = false;
+    return true;
 }
