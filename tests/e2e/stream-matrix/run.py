@@ -61,12 +61,12 @@ class Client:
             self.start = (self.start + piece[:64])[:64]
             time.sleep(rate and len(piece) / rate)
 
-    def wait_until_connected(self):
-        with self.deadline(60 * PATIENCE):
-            if self.path.kind == "upload":
-                eventually(lambda: self.sent >= min(self.size, 100_000) or self.process.poll() is not None)
-            else:
-                self.read(1)
+    def wait_for_bytes(self, sent, received):
+        """Waits until an upload has sent that much, or another stream has received that much."""
+        if self.path.kind == "upload":
+            eventually(lambda: self.sent >= sent or self.process.poll() is not None)
+        else:
+            self.read(received)
 
     def kill(self):
         with contextlib.suppress(ProcessLookupError):
@@ -89,11 +89,12 @@ class Client:
 
 def transfer(path, size, pace):
     """Returns what is wrong, or None."""
-    with STARTING:
-        client = Client(path, size, pace)
-        client.wait_until_connected()
     wanted = hashlib.sha256(DATA[:size]).hexdigest()
-    with client.deadline(pace.pause + 60 * PATIENCE):
+    with contextlib.ExitStack() as until_the_end:
+        with STARTING:
+            client = Client(path, size, pace)
+            until_the_end.enter_context(client.deadline(pace.pause + 60 * PATIENCE))
+            client.wait_for_bytes(sent=min(size, 100_000), received=1)
         if path.kind != "upload":
             client.read(pace.offset, pace.rate)
             time.sleep(pace.pause)
@@ -127,10 +128,7 @@ def check_readers(paths):
 def open_endless(path):
     client = Client(path, 0)
     with client.deadline(30 * PATIENCE):
-        if path.kind == "upload":
-            eventually(lambda: client.sent > 1_000_000 or client.process.poll() is not None)
-        else:
-            client.read(random.Random(f"{SEED} {path.name}").randrange(100_000, 1_000_000))
+        client.wait_for_bytes(sent=1_000_000, received=random.Random(f"{SEED} {path.name}").randrange(100_000, 1_000_000))
     return client
 
 
