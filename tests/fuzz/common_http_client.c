@@ -1,6 +1,7 @@
 /* A server's answer, in one piece and in small ones: the same is read whatever the pieces. And the
  * same bytes as a Location and as a header. */
 #include <assert.h>
+#include <errno.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdint.h>
@@ -89,7 +90,7 @@ static void ask(const uint8_t *data, size_t size, size_t piece, const char *meth
                              .body_max = 1 << 16};
     bool ok = http_exchange(c, &q, r, NULL);
     http_client_free(c);
-    sem_wait(&server.done);
+    TEMP_FAILURE_RETRY(sem_wait(&server.done));
     assert(ok == (r->failure == HTTP_NONE));
     assert(!ok || r->status >= 200);
     for (const char *line = NULL; (line = http_next_header(r, line));)

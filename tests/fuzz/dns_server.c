@@ -29,7 +29,7 @@ static int connect_to_server(int type)
 {
     struct sockaddr_in address = loopback(server_port(server));
     int fd = socket(AF_INET, type | SOCK_CLOEXEC, 0);
-    if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof address))
+    if (fd < 0 || TEMP_FAILURE_RETRY(connect(fd, (struct sockaddr *)&address, sizeof address)))
         abort();
     return fd;
 }

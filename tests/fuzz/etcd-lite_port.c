@@ -2,6 +2,7 @@
  * first byte says of what kind, and whether its greeting is right; the rest is what is sent. The
  * member must live, lead and answer on. */
 #include <arpa/inet.h>
+#include <errno.h>
 #include <poll.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -77,7 +78,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         uint64_t cluster, from, to;
     } greeting = {0x31504b53u, (uint16_t)(data[0] % 5), 3, 7, data[0] & 0x10 ? 1 : 99, 1};
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof(address)) < 0)
+    if (fd < 0 || TEMP_FAILURE_RETRY(connect(fd, (struct sockaddr *)&address, sizeof(address))) < 0)
         abort(); /* it listens no more */
     if (!(data[0] & 0x80)) {
         send(fd, &greeting, sizeof(greeting), MSG_NOSIGNAL);
