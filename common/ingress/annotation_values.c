@@ -221,7 +221,7 @@ static cJSON *read_origin(const char *text)
 {
     size_t n =
         strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/*[]");
-    cleanup_free char *origin = mem_strndup(text, text[n - 1] == '/' ? n - 1 : n);
+    cleanup_free char *origin = mem_strndup(text, n && text[n - 1] == '/' ? n - 1 : n);
     bool valid = !text[n] && ingress_origin_wildcard_valid(origin) &&
                  (strstr(origin, "://") || one_of(origin, "*,null"));
     return valid ? cJSON_CreateString(origin) : NULL;

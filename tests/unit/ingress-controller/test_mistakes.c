@@ -97,6 +97,7 @@ static const struct {
     {"", "@cors-allow-credentials=no", "\"cors-allow-credentials\":false"},
     {"", "@cors-allow-credential=false", "\"cors-allow-credentials\":false"},
     {"", "@cors-allow-origin=,", "\"cors-allow-origin\":[]"},
+    {"", "@cors-allow-origin='https://a.test'", "\"cors-allow-origin\":[]"},
     {"", "@cors-allow-origin=a.test, https://a.*, http://b:*, https://a.test *",
      "\"cors-allow-origin\":[\"http://b:*\"]"},
     {"", "@cors-allow-methods=GET,\nPOST", "\"cors-allow-methods\":\"GET\""},
