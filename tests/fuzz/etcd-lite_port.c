@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -22,6 +23,7 @@ static void start(void)
     const char *temporary = getenv("TMPDIR");
     cleanup_free char *dir = mem_printf("%s/fuzz-port.XXXXXX", temporary ? temporary : "/tmp");
     char url[64];
+    signal(SIGPIPE, SIG_IGN); /* as etcd-lite does */
     if (!mkdtemp(dir))
         abort();
     cleanup_free char *member = mem_printf("%s/member", dir), *raft = mem_printf("%s/raft", member);
