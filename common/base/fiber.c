@@ -14,6 +14,7 @@
 #include "common/base/timefmt.h"
 #ifdef __SANITIZE_ADDRESS__
 #include <sanitizer/asan_interface.h>
+#include <sanitizer/lsan_interface.h>
 #endif
 #ifdef __SANITIZE_THREAD__
 #include <sanitizer/tsan_interface.h>
@@ -120,7 +121,9 @@ static __attribute__((noinline)) void prepare_context(struct context *context, v
     getcontext(&context->registers);
     context->registers.uc_stack = (stack_t){.ss_sp = stack, .ss_size = THREAD_STACK_SIZE};
     makecontext(&context->registers, enter_fiber, 0);
-#ifdef __SANITIZE_THREAD__
+#if defined(__SANITIZE_ADDRESS__)
+    __lsan_register_root_region(stack, THREAD_STACK_SIZE);
+#elif defined(__SANITIZE_THREAD__)
     context->sanitizer_state = __tsan_create_fiber(0);
 #endif
 }
@@ -147,6 +150,7 @@ static void trim_stack(const struct fiber *f)
 static void free_fiber(struct fiber *f)
 {
 #if defined(__SANITIZE_ADDRESS__)
+    __lsan_unregister_root_region(f->context.stack, f->context.stack_size);
     ASAN_UNPOISON_MEMORY_REGION(f->context.stack, f->context.stack_size);
 #elif defined(__SANITIZE_THREAD__)
     __tsan_destroy_fiber(f->context.sanitizer_state);

@@ -4,6 +4,9 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "tests/unit/suite.h"
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/lsan_interface.h>
+#endif
 
 enum { MANY = 100 }; /* more than there are schedulers or helper threads */
 
@@ -155,6 +158,22 @@ START_TEST(blocking_calls_do_not_hold_up_other_fibers)
 }
 END_TEST
 
+#ifdef __SANITIZE_ADDRESS__
+static void wait_with_memory(void *unused)
+{
+    char *volatile memory = malloc(1);
+    poll_forever(unused);
+    free(memory);
+}
+
+START_TEST(memory_of_a_waiting_fiber_is_no_leak)
+{
+    start_all(wait_with_memory);
+    ck_assert_int_eq(__lsan_do_recoverable_leak_check(), 0);
+}
+END_TEST
+#endif
+
 int main(void)
 {
     Suite *s = suite_create("fiber");
@@ -164,6 +183,9 @@ int main(void)
     tcase_add_test(t, a_long_wait_ends_at_its_deadline_with_the_stack_intact);
     tcase_add_loop_test(t, endless_fibers_let_others_start_and_can_be_cancelled, 0, 3);
     tcase_add_test(t, blocking_calls_do_not_hold_up_other_fibers);
+#ifdef __SANITIZE_ADDRESS__
+    tcase_add_test(t, memory_of_a_waiting_fiber_is_no_leak);
+#endif
     suite_add_tcase(s, t);
     return suite_run(s);
 }
