@@ -49,12 +49,22 @@ static void read_identity(struct api_request *req)
     api_user_clear(&req->user);
 }
 
-static void read_options(const struct httpd_request *http)
+/* A query for another server has no character that this server would read differently. */
+static void check_forwarded_query(const char *query)
+{
+    cleanup_buf struct buf once = {0}, twice = {0};
+    query_add_unambiguous(query, &once);
+    query_add_unambiguous(buf_str(&once), &twice);
+    assert(!strpbrk(buf_str(&once), ";#") && same_text(buf_str(&once), buf_str(&twice)));
+}
+
+static void read_options(const struct httpd_request *http, const char *ns)
 {
     cleanup_error struct error *err = NULL;
     struct list_options options;
     bool valid = list_options_parse(http, query_bool(http, "watch"), &options, &err) &&
-                 query_check_timeout(http, &err);
+                 list_options_set_namespace(&options, ns, &err) &&
+                 query_check_timeout(http, &err) && query_check_path(http, &err);
     assert(valid ? !err && options.limit >= 0 : err != NULL);
     list_options_clear(&options);
     int64_t timeout_ms = query_timeout_ms(http, 60000);
@@ -134,7 +144,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             read_identity(&req);
         request_info_clear(&req.info);
     }
-    read_options(req.http);
+    read_options(req.http, size & 2 ? "default" : "");
+    check_forwarded_query(httpd_query_string(req.http));
     httpd_request_free(req.http);
     return 0;
 }

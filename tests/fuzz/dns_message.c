@@ -19,6 +19,17 @@ static void check_response(const uint8_t *query, const struct dns_query *q, cons
     ldns_pkt_free(packet);
 }
 
+/* Another implementation must read the same name from its text. */
+static void check_presentation(const struct dns_query *q)
+{
+    char text[DNS_TEXT_MAX];
+    dns_name_to_presentation(text, q->name);
+    ldns_rdf *name = ldns_dname_new_frm_str(text);
+    assert(name && ldns_rdf_size(name) == q->name_len);
+    assert(!memcmp(ldns_rdf_data(name), q->name, q->name_len));
+    ldns_rdf_deep_free(name);
+}
+
 static void read_query(const uint8_t *data, size_t size)
 {
     struct answer_config config = *sample_zone();
@@ -41,6 +52,7 @@ static void read_query(const uint8_t *data, size_t size)
     size_t limit = dns_answer_limit(&q, q.id & 4);
     cleanup_free uint8_t *out = mem_realloc(NULL, limit);
     dns_name_to_text(text, q.name);
+    check_presentation(&q);
     dns_writer_start(&w, &q, out, limit);
     resolve_query(&config, &q, &w, &lookup);
     check_response(data, &q, out, dns_writer_finish(&w, lookup.rcode, true));

@@ -8,3 +8,5 @@
 - "/healthz\nAuthorization:Bearer  e30.e30.AAAA\nX-Forwarded-For:10.0.0.1, ::1\nX-Real-Ip:10.0.0.2\nUser-Agent:a"
 - "/\nImpersonate-User:system:serviceaccount:a:b\nImpersonate-Uid:1\nImpersonate-Extra-A%2fb:c"
 - "/\nImpersonate-User:a\nImpersonate-Group:b\nImpersonate-Group:system:authenticated"
+- /api/v1/pods?continue=eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJydiI6NSwic3RhcnQiOiJhXHUwMDAwIn0
+- /api/v1/pods?continue=eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJydiI6NSwic3RhcnQiOiJkZWZhdWx0L2EifQ

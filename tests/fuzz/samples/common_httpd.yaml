@@ -9,3 +9,6 @@
 - "GET http://a/%41%4?a=+%00&a&b=% HTTP/1.1\r\n\r\nGET https://a HTTP/1.0\r\n\r\n"
 - "GET /pieces HTTP/1.1\r\n\r\nGET /stream HTTP/1.1\r\n\r\n"
 - "GET /stream HTTP/1.0\r\nConnection: keep-alive, upgrade\r\nUpgrade: websocket\r\n\r\n"
+- "POST /upload HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n2328\r\n\xfe\r\n2328\r\n\xfe\r\n2328\r\n\xfe\r\n0\r\n\r\nGET / HTTP/1.1\r\n\r\n"
+- "POST /upload HTTP/1.1\r\nContent-Length: 90000\r\n\r\n\xfe\xfe\xfe\xfe\xfe\xfe\xfe\xfe\xfe\xfe"
+- "POST /upload?early HTTP/1.1\r\nContent-Length: 90000\r\n\r\n\xfe\xfe\xfe"
