@@ -27,6 +27,8 @@ endif
 
 ifneq ($(SAN),fuzz)
 CC := gcc
+# The compiler need not be Debian's, and then no package gives test machines the sanitizers' libraries.
+override LDFLAGS += $(if $(filter -fsanitize=%,$(SANFLAGS)),-static-libasan -static-libubsan -static-libtsan -static-libgcc)
 endif
 # V=1 shows the commands.
 ifneq ($(V),1)

@@ -57,18 +57,22 @@ HOOK const char *__tsan_default_suppressions(void)
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 #ifdef __SANITIZE_THREAD__
+/* ThreadSanitizer's own functions, which the ones below replace. */
+int checked_epoll_ctl(int set, int operation, int fd,
+                      struct epoll_event *event) __asm__("__interceptor_epoll_ctl");
+int checked_close(int fd) __asm__("__interceptor_close");
+int checked_connect(int fd, __CONST_SOCKADDR_ARG address,
+                    socklen_t length) __asm__("__interceptor_connect");
+
 /* libraft closes an eventfd just before libuv takes it off its own thread's epoll set, which is
  * harmless. libuv passes an event with that call; our threaded servers pass NULL and are checked.
  * It ends in a tail call, so that called_from_lib still sees which library has called. */
 #define TAIL_CALLS __attribute__((optimize("O2", "optimize-sibling-calls")))
 HOOK TAIL_CALLS int epoll_ctl(int set, int operation, int fd, struct epoll_event *event)
 {
-    static int (*_Atomic checked)(int, int, int, struct epoll_event *);
     if (operation == EPOLL_CTL_DEL && event)
         return (int)syscall(SYS_epoll_ctl, set, operation, fd, event);
-    if (!checked)
-        checked = dlsym(RTLD_NEXT, "epoll_ctl");
-    return checked(set, operation, fd, event);
+    return checked_epoll_ctl(set, operation, fd, event);
 }
 
 void AnnotateIgnoreWritesBegin(const char *file, int line);
@@ -78,15 +82,12 @@ void AnnotateIgnoreWritesEnd(const char *file, int line);
  * next file with that number would be taken for the connection. It is recorded, but not checked. */
 HOOK int close(int fd)
 {
-    static int (*_Atomic checked)(int);
-    if (!checked)
-        checked = dlsym(RTLD_NEXT, "close");
     struct dl_find_object caller;
     if (_dl_find_object(__builtin_return_address(0), &caller) != 0 ||
         !strstr(caller.dlfo_link_map->l_name, "/libgrpc"))
-        return checked(fd);
+        return checked_close(fd);
     AnnotateIgnoreWritesBegin(__FILE__, __LINE__);
-    int result = checked(fd);
+    int result = checked_close(fd);
     AnnotateIgnoreWritesEnd(__FILE__, __LINE__);
     return result;
 }
@@ -94,12 +95,9 @@ HOOK int close(int fd)
 /* AF_UNSPEC aborts a connection, which any thread may do. It would count as a new descriptor. */
 HOOK TAIL_CALLS int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t length)
 {
-    static int (*_Atomic checked)(int, __CONST_SOCKADDR_ARG, socklen_t);
     if (address.__sockaddr__->sa_family == AF_UNSPEC)
         return (int)syscall(SYS_connect, fd, address.__sockaddr__, length);
-    if (!checked)
-        checked = dlsym(RTLD_NEXT, "connect");
-    return checked(fd, address, length);
+    return checked_connect(fd, address, length);
 }
 
 /* libuv closes files this way. Unseen, that would make a reused descriptor seem shared. */
