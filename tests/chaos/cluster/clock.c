@@ -9,11 +9,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
 static const volatile int64_t *offset;
+static int (*real)(clockid_t, struct timespec *);
+
+/* Not at the first call, which may come from inside a sanitizer's malloc(). */
+__attribute__((constructor)) static void find_real_function(void)
+{
+    real = dlsym(RTLD_NEXT, "clock_gettime");
+}
 
 __attribute__((constructor)) static void map_offset(void)
 {
@@ -33,10 +41,7 @@ __attribute__((constructor)) static void map_offset(void)
 
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
-    static int (*real)(clockid_t, struct timespec *);
-    if (!real)
-        real = dlsym(RTLD_NEXT, "clock_gettime");
-    int result = real(clock, now);
+    int result = real ? real(clock, now) : (int)syscall(SYS_clock_gettime, clock, now);
     if (result == 0 && offset && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE))
         now->tv_sec += *offset;
     return result;
