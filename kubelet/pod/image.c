@@ -290,6 +290,7 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
         return known;
     cleanup_error struct error *invalid = NULL;
     if (!image_name_check(shown, &invalid)) {
+        image_pull_check_secrets(p, o->json, NULL);
         image_fails(p, o, s, path, invalid->reason, invalid->message);
         return false;
     }
@@ -318,6 +319,7 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
         if (!bundled && strcmp(policy, "Never") == 0) {
             cleanup_free char *message =
                 mem_printf("Container image \"%s\" is not present with pull policy of Never", shown);
+            image_pull_check_secrets(p, o->json, image);
             image_fails(p, o, s, path, "ErrImageNeverPull", message);
             pod_wake_after(p, 10000); /* somebody may import it */
             return false;

@@ -93,6 +93,8 @@ static void add_secret(struct keyring *ring, struct kubelet *k, const cJSON *pod
             name);
         return;
     }
+    if (!image)
+        return;
     const char *repository = credential_repository(&ring->arena, image);
     const char *source = arena_printf(&ring->arena, "the Secret \"%s\"", name);
     if (!read_secret(ring, secret->json, repository, &failure)) {

@@ -14,5 +14,6 @@ char *image_pull(struct pod *p, const cJSON *pod, const char *image, unsigned st
  * volume. For the pod's worker only. */
 bool image_pull_is_optional(struct pod *p, const cJSON *pod, const char *container,
                             const char *image, const char *id);
-/* Records an event for each pull secret that is missing or unusable. */
+/* Records an event for each pull secret that is missing, or unusable for the image unless that is
+ * NULL. */
 void image_pull_check_secrets(struct pod *p, const cJSON *pod, const char *image);
