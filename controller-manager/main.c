@@ -361,7 +361,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         error_setf(err, "--node-cidr-mask-size must be the length of a prefix, such as 24");
     else if (f->secure_port < 0 || f->secure_port > 65535)
         error_setf(err, "--secure-port must be between 0 and 65535");
-    else
+    else if (!f->leader_elect || leader_election_check_times(f->lease_duration_ms, f->renew_deadline_ms, f->retry_period_ms, err))
         return leader_election_check_min_lease(f->min_lease_duration_ms, f->lease_duration_ms, err);
     return false;
 }

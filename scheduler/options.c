@@ -106,12 +106,11 @@ static bool check_settings(const struct config *config, struct error **err)
         error_setf(err, "--secure-port must be between 0 and 65535");
     else if (strcmp(options.lock, "leases") != 0)
         error_setf(err, "--leader-elect-resource-lock must be leases");
-    else if (e->lease_ms <= e->renew_ms || e->renew_ms <= e->retry_ms || e->retry_ms <= 0)
-        error_setf(err, "leader election needs lease duration > renew deadline > retry period > 0");
     else if (options.unschedulable_ms <= 0)
         error_setf(err, "--pod-max-in-unschedulable-pods-duration must be positive");
     else
-        return leader_election_check_min_lease(options.min_lease_ms, e->lease_ms, err);
+        return leader_election_check_times(e->lease_ms, e->renew_ms, e->retry_ms, err) &&
+               leader_election_check_min_lease(options.min_lease_ms, e->lease_ms, err);
     return false;
 }
 

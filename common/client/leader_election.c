@@ -395,6 +395,14 @@ static void *acquire_and_renew(void *arg)
     return NULL;
 }
 
+bool leader_election_check_times(int64_t lease_ms, int64_t renew_ms, int64_t retry_ms, struct error **err)
+{
+    if (lease_ms > renew_ms && renew_ms > retry_ms && retry_ms > 0)
+        return true;
+    error_setf(err, "leader election needs lease duration > renew deadline > retry period > 0");
+    return false;
+}
+
 bool leader_election_check_min_lease(int64_t min_ms, int64_t lease_duration_ms, struct error **err)
 {
     if (!min_ms || (min_ms >= SHORTEST_LEASE_MS && min_ms <= lease_duration_ms))

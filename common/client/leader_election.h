@@ -26,6 +26,9 @@ struct leader_election_options {
      * one election of a client may set this. */
     bool guards_writes;
 };
+/* With other times, a leader could go on after its Lease has expired. */
+bool leader_election_check_times(int64_t lease_ms, int64_t renew_ms, int64_t retry_ms,
+                                 struct error **err);
 /* Checks the flag --leader-elect-min-lease-duration. */
 bool leader_election_check_min_lease(int64_t min_ms, int64_t lease_duration_ms, struct error **err);
 #define FLAG_MIN_LEASE_DURATION(target)                                                            \

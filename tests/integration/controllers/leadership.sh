@@ -12,6 +12,10 @@ control_plane_apiserver 0
 eventually 20 "${CURL[@]}" -fo /dev/null "$API/readyz" || exit 1
 
 for program in scheduler controller-manager; do
+    for time in lease-duration=10s renew-deadline=1s retry-period=0s; do
+        check_fails "the $program refuses --leader-elect-$time" 'lease duration > renew deadline > retry period > 0' \
+            "build/bin/$program" --kubeconfig="$KUBECONFIG" --validate-only "--leader-elect-$time"
+    done
     lease=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-$program
     "build/bin/$program" --kubeconfig="$KUBECONFIG" --secure-port=0 --leader-elect-retry-period=100ms 2>"$CP_DIR/$program.log" &
     pid=$!
