@@ -100,6 +100,7 @@ static const char *const mistaken[][2] = {
     {"scheduler: {extraArgs: {bind_address: 192.0.2.99}}", "scheduler.extraArgs: bind-address: "},
     {"scheduler: {extraArgs: {tls-cert-file: /etc/passwd}}", "holds no certificate"},
     {"proxy: {extraArgs: {cleanup: true}}", "makes the program exit"},
+    {"proxy: {extraArgs: {init-only: true}}", "makes the program exit"},
     {"backup: {timeout: 10ms}", "too short for a backup"},
     {"localAPIEndpoint: {publicAddress: 127.0.0.1}", "other machines can reach"},
     {"tracing: {endpoint: 'http://:4318'}", "has no host"},

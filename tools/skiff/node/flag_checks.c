@@ -193,7 +193,8 @@ static const struct {
     const char *names; /* a pattern of fnmatch(3) */
     const char *(*check)(const struct given_flag *flag);
 } checks[] = {
-    {"validate-*|print-encryption|try-pod|check-config|cleanup|help|version", check_runs_on},
+    {"validate-*|print-encryption|try-pod|check-config|cleanup|init-only|help|version",
+     check_runs_on},
     {"preview", refuse_exit},
     {"address|bind-address|healthz-bind-address|metrics-bind-address", check_listen_address},
     {"node-ip", check_node_addresses},
