@@ -406,6 +406,8 @@ static void drain_until_closed(struct httpd_connection *c)
         ssize_t n = recv(c->fd, c->loop->plain, HTTPD_RECORD, MSG_DONTWAIT);
         if (n < 0 && (errno == EAGAIN || errno == EINTR))
             return;
+        if (n == 0 && tcp_has_unsent(c->fd))
+            return; /* it has only half-closed; the next event comes when it has read all */
         if (n <= 0) {
             httpd_close(c);
             return;

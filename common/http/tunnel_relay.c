@@ -279,6 +279,14 @@ static bool run_relay(struct relay *r)
     return false;
 }
 
+/* A server that has half-closed may still be reading. poll() would only report its hang-up. */
+static void wait_until_sent(int fd)
+{
+    enum { PAUSE_MS = 500 };
+    while (tcp_has_unsent(fd) && fiber_poll(NULL, 0, time_monotonic_ms() + PAUSE_MS) == 0)
+        tcp_abort_if_vanished(fd);
+}
+
 void tunnel_relay(struct httpd_request *request, struct connection *server, const struct buf *early,
                   const struct tunnel_relay_options *options)
 {
@@ -297,6 +305,8 @@ void tunnel_relay(struct httpd_request *request, struct connection *server, cons
     buf_free(&r.up.out);
     buf_free(&r.down.out);
     rescued_by_all -= r.rescued;
+    if (options->passes_half_close && has_finished && !r.up.is_broken && !r.down.is_broken)
+        wait_until_sent(connection_fd(server));
     tcp_set_reset_on_close(connection_fd(server), !has_finished || r.up.is_broken);
     connection_close(server);
     if (has_finished && r.down.is_broken) /* the alert needs room behind the data */
