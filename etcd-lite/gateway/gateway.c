@@ -181,7 +181,8 @@ bool call_refused_without_leader(struct call *c)
 {
     struct server_status st;
     server_get_status(c->g->server, &st);
-    if (st.leader || !call_requires_leader(c))
+    /* etcd notices a dead leader only after the election timeout, and its clients do not try again. */
+    if (st.leader || st.is_electing || !call_requires_leader(c))
         return false;
     call_fail(c, KV_NO_LEADER);
     return true;

@@ -236,6 +236,8 @@ void node_look(struct server *s)
         propose_noop(s);
     r = consensus_status(s->raft);
     advance_commit_mark(s, &r);
+    if (!leader && atomic_load(&s->seen_leader))
+        atomic_store(&s->electing_until_ms, server_now_ms() + (int64_t)r.election_ms);
     atomic_store(&s->seen_leader, leader);
     atomic_store(&s->seen_bytes, mvcc_bytes(s->state.kv));
     atomic_store(&s->seen_election_ms, r.election_ms);

@@ -759,4 +759,5 @@ void server_get_status(struct server *s, struct server_status *out)
                                   .bytes = atomic_load(&s->seen_bytes)};
     out->is_learner = atomic_load(&s->seen_learner);
     out->is_leader = out->leader == s->o.member_id;
+    out->is_electing = !out->leader && server_now_ms() < atomic_load(&s->electing_until_ms);
 }

@@ -131,6 +131,7 @@ struct server_status { /* any thread */
     size_t bytes, quota; /* the store's size, and its limit (0: none) */
     size_t pending;      /* proposals */
     bool is_leader, is_learner;
+    bool is_electing; /* it has lost its leader less than an election timeout ago */
 };
 void server_get_status(struct server *s, struct server_status *out);
 /* Starts transferring leadership. If it returns KV_OK, `done` is called with the result. Both run

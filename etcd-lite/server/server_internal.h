@@ -37,6 +37,7 @@ struct server {
     atomic_bool wake_watches, stop_requested, failed, ready, seen_learner;
     pthread_cond_t initial_check_done; /* with inbox_lock */
     atomic_bool initial_check_over;
+    _Atomic int64_t electing_until_ms;
     atomic_uint_fast64_t seen_leader, seen_term, seen_index, seen_applied, seen_bytes;
     atomic_uint_fast64_t seen_committed, seen_pending, seen_quota, seen_election_ms;
 

@@ -65,4 +65,15 @@ check "failed sends are counted" test "$(value 1 etcd_network_peer_sent_failures
 check_equal "no proposal has failed so far" 0 "$(value 1 etcd_server_proposals_failed_total)"
 LIMIT=1 post 1 kv/put "{\"key\":\"$(b64 k)\"}"
 comes_to "a proposal that times out is counted" '^1$' value 1 etcd_server_proposals_failed_total
+
+# etcd's clients give a watch up if they are refused when they move it from a killed leader to another member.
+store_kill 1
+for i in 1 2 3; do store_start $i --election-timeout=50000 --listen-metrics-urls=http://127.0.0.1:$((STORE_PORT + 40 + i)); done
+comes_to "the members start with a long election timeout" '^ok  200$' monitor 1 /readyz
+check "the second one leads" store_lead 2
+store_kill 3 2
+comes_to "a killed leader is missed at once" '^0$' value 1 etcd_server_has_leader
+json_watch -H 'Grpc-Metadata-Hasleader: true' >"$DIR/electing" &
+others+=($!)
+comes_to "during the election, a watch that requires a leader is accepted" '"created":true' cat "$DIR/electing"
 finish
