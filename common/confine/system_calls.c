@@ -4,6 +4,7 @@
 #include "common/confine/system_calls.h"
 #include <errno.h>
 #include <linux/netlink.h>
+#include <linux/sockios.h>
 #include <sched.h>
 #include <seccomp.h>
 #include <sys/ioctl.h>
@@ -71,8 +72,8 @@ static int allow_by_argument(scmp_filter_ctx filter)
          2,
          {{0, SCMP_CMP_EQ, AF_NETLINK, 0}, {2, SCMP_CMP_EQ, NETLINK_ROUTE, 0}}},
     };
-    static const unsigned requests[] = {FIONREAD, FIONBIO, FIOCLEX,      FIONCLEX,
-                                        TIOCOUTQ, TCGETS,  SIOCGIFINDEX, SIOCGIFNAME};
+    static const unsigned requests[] = {FIONREAD,    FIONBIO, FIOCLEX,      FIONCLEX,   TIOCOUTQ,
+                                        SIOCOUTQNSD, TCGETS,  SIOCGIFINDEX, SIOCGIFNAME};
     int result = 0;
     for (size_t i = 0; i < ARRAY_LEN(rules) && !result; i++)
         result = seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, rules[i].call, rules[i].count,

@@ -3,9 +3,11 @@
 #include <netinet/in.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/confine/system_calls.h"
 #include "common/http/tunnel_relay.h"
 #include "tests/unit/suite.h"
 
@@ -65,8 +67,7 @@ static bool is_open(int fd)
     return fcntl(fd, F_GETFD) >= 0;
 }
 
-/* Linux drops what a closed socket has not sent if the reader pauses for a minute. */
-START_TEST(a_socket_stays_open_for_a_paused_reader_that_has_half_closed)
+static void send_to_paused_reader(bool is_upload)
 {
     cleanup_close int listener = httpd_listen("127.0.0.1:0", &backend_port, NULL);
     shrink_window(listener);
@@ -75,7 +76,7 @@ START_TEST(a_socket_stays_open_for_a_paused_reader_that_has_half_closed)
     ck_assert_ptr_nonnull(server);
     cleanup_close int client = open_tunnel(httpd_port(server));
     cleanup_close int backend = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
-    int reader = _i ? backend : client, writer = _i ? client : backend;
+    int reader = is_upload ? backend : client, writer = is_upload ? client : backend;
     int relays_end = find_other_end(reader);
 
     static char data[DATA_BYTES + 1];
@@ -90,6 +91,21 @@ START_TEST(a_socket_stays_open_for_a_paused_reader_that_has_half_closed)
     while (is_open(relays_end))
         time_sleep_ms(10);
     httpd_stop(server);
+}
+
+/* Linux soon drops what a closed socket has not sent. The relay has the apiserver's filter of
+ * system calls, in a child because Check cannot end a test under it. */
+START_TEST(a_socket_stays_open_for_a_paused_reader_that_has_half_closed)
+{
+    pid_t child = fork();
+    if (child == 0) {
+        ck_assert(system_calls_restrict(false, NULL));
+        send_to_paused_reader(_i);
+        _exit(0);
+    }
+    int status;
+    ck_assert_int_eq(waitpid(child, &status, 0), child);
+    ck_assert_int_eq(status, 0);
 }
 END_TEST
 
