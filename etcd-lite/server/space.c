@@ -28,7 +28,8 @@ struct space {
     struct history retention, when_short, when_full;
     int64_t checked_ms, refilled_ms, room_since_ms;
     int64_t proposed_revision, proposed_ms;
-    bool recovering; /* this member was out of space, and the alarm is still raised */
+    bool recovering;       /* this member was out of space, and the alarm is still raised */
+    int64_t full_revision; /* the last revision at which it was recovering */
 };
 
 struct space *space_new(struct server *s)
@@ -135,8 +136,11 @@ void space_tick(struct space *space, int64_t now)
     space->recovering =
         state_has_alarm(&s->state, ALARM_NOSPACE) && (space->recovering || !has_room);
     if (space->recovering)
-        compact(space, when_full, "the space quota is exceeded", now);
-    else if (disk_short || (quota && bytes > quota / 4 * 3))
+        space->full_revision = revision;
+    /* This continues after the alarm, which can end before the last writes are old enough. */
+    compact(space, when_full < space->full_revision ? when_full : space->full_revision,
+            "the space quota is exceeded", now);
+    if (disk_short || (quota && bytes > quota / 4 * 3))
         compact(space, when_short, "space is running short", now);
     if ((s->o.retention_ms || s->o.retention_revisions) && node_is_leader(s))
         compact(space, retained, "--auto-compaction-retention", now);
