@@ -6,6 +6,7 @@ from typing import Callable, TypeVar
 T = TypeVar("T")
 Errors = tuple[type[Exception], ...]
 PATIENCE = int(os.environ.get("PATIENCE", 4))
+IS_SANITIZED = os.environ.get("SAN") in ("1", "thread")  # such programs are slower, and their memory says nothing about Skiff's
 
 
 def eventually(condition: Callable[[], T], seconds: float = 30, pause: float = 0.05, retry_on: Errors = ()) -> T:

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 import sandbox
 from api_checks import check, finish
 from paths import LOG_BYTES, WATCH_BYTES, all_paths
-from waiting import PATIENCE, eventually, wait_for
+from waiting import IS_SANITIZED, PATIENCE, eventually, wait_for
 
 SEED = int(os.environ.get("SEED") or random.randrange(1 << 30))
 PAUSE = int(os.environ.get("PAUSE", 75))  # longer than the minute after which kubectl wants a pong
@@ -146,7 +146,7 @@ def check_fault(fault, paths):
         time.sleep(2)
         growth = sandbox.memory_of_servers() - memory_before
         is_little = growth < 10 + MEMORY_MB_PER_STREAM * len(paths)
-        check(f"before {fault}, the servers hold little for paused readers", is_little or sandbox.is_instrumented(), growth)
+        check(f"before {fault}, the servers hold little for paused readers", is_little or IS_SANITIZED, growth)
         were_open = [client.process.poll() is None for client in clients]
         sandbox.FAULTS[fault]()
         for client, was_open, description in zip(clients, were_open, pool.map(read_to_failure, clients)):

@@ -47,10 +47,6 @@ def memory_of_servers():
     return sum(int(on(host, f"grep RssAnon /proc/$(pgrep -xo {name})/status").split()[1]) for host, name in programs) // 1000
 
 
-def is_instrumented():
-    return "san.so" in on(HOST, "cat /proc/$(pgrep -xo kubelet)/maps")
-
-
 def kubelet_connections():
     return len(on(HOST, "ss -Htn state established 'sport = :10250'").splitlines())
 

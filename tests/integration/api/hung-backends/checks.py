@@ -17,10 +17,10 @@ import time
 import h2.connection
 from api_checks import Api, check, check_becomes, check_equal, eventually, finish, named
 from backends import DEAF_PORT, FULL_PORT, PATTERN, POD_ADDRESS, POD_PORT, TLS_PORT
+from waiting import IS_SANITIZED
 
 pki, url, small_url, pid, small_pid, *parts = sys.argv[1:]
 admin = Api(url, pki)
-IS_INSTRUMENTED = bool(re.search(r"lib[at]san", pathlib.Path(f"/proc/{pid}/maps").read_text()))
 CA = base64.b64encode(pathlib.Path(f"{pki}/ca.crt").read_bytes()).decode()
 SPDY = {"Connection": "Upgrade", "Upgrade": "SPDY/3.1"}
 WEBSOCKET = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Key": "a2V5", "Sec-WebSocket-Version": "13"}
@@ -168,7 +168,7 @@ def leaving():
 def many_streams():
     kinds = ((f"{PROXY}/open", None, 200), (f"{POD}/log?container=open", None, 200), (f"{POD}/log?container=open", WEBSOCKET, 101),
              (f"{POD}/exec?container=open&command=x&stdout=1", SPDY, 101), (f"{FISH}/open?watch=1", None, 200)) * 10
-    count, before = 250 if IS_INSTRUMENTED else 5000, usage("RssAnon")
+    count, before = 250 if IS_SANITIZED else 5000, usage("RssAnon")
     clients, served = [], 0
     while len(clients) < count:
         clients += [send(path, headers) for path, headers, _ in kinds]
@@ -178,7 +178,7 @@ def many_streams():
     check_bystander(f"{count} streams")
     print(f"        {usage('Threads')} threads, {(usage('RssAnon') - before) // count} KB for each stream")
     check("they hold no threads", usage("Threads") < 100, usage("Threads"))
-    check("and less than 100 KB each", IS_INSTRUMENTED or usage("RssAnon") - before < 100 * count, usage("RssAnon") - before)
+    check("and less than 100 KB each", IS_SANITIZED or usage("RssAnon") - before < 100 * count, usage("RssAnon") - before)
     close_all(clients)
     check_becomes("they end with their clients", 0, all_connections)
     burst = ["h2load", "-H", "Authorization: Bearer alice", "-c", "5", "-m", "1000", "-n", str(count), f"{url}{PROXY}/open"]
@@ -203,7 +203,7 @@ def back_pressure():
                 taken += writer.send(PATTERN)
     check("a backend that does not read stops its client", taken < 50 << 20, taken)
     check_bystander("floods")
-    check("unread floods are not buffered", IS_INSTRUMENTED or usage("RssAnon") - before < 16 << 10, usage("RssAnon") - before)
+    check("unread floods are not buffered", IS_SANITIZED or usage("RssAnon") - before < 16 << 10, usage("RssAnon") - before)
     for client in clients[:2]:
         check("a slow reader gets every byte", response_of(client).read() == PATTERN * 512)
     close_all(clients)
@@ -235,7 +235,7 @@ def shares():
     close_all(clients + more)
     check_becomes("the streams are given back", 200, lambda: fetch(f"{PROXY}/", server=small_url)[0])
 
-    clients = [send(f"{FISH}/silent") for _ in range(700 if not IS_INSTRUMENTED else 150)]
+    clients = [send(f"{FISH}/silent") for _ in range(700 if not IS_SANITIZED else 150)]
     check_becomes("more requests wait for an aggregated server than there are seats", len(clients), lambda: backend_connections(TLS_PORT))
     check_bystander("a hung aggregated server")
     close_all(clients)
