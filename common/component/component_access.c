@@ -51,6 +51,8 @@ enum access_verdict component_access_of_user(struct kube_client *client, const c
     json_set_str(spec, "nonResourceAttributes.verb", "get");
     cleanup_json cJSON *may = review(client, "authorization.k8s.io/v1", "SubjectAccessReview",
                                      "/apis/authorization.k8s.io/v1/subjectaccessreviews", spec);
+    if (!may)
+        return ACCESS_REVIEW_FAILED;
     return json_bool(may, "status.allowed", false) ? ACCESS_ALLOWED : ACCESS_FORBIDDEN;
 }
 

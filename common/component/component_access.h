@@ -6,7 +6,7 @@
 #include <stdbool.h>
 
 struct kube_client;
-enum access_verdict { ACCESS_ALLOWED, ACCESS_UNKNOWN_USER, ACCESS_FORBIDDEN };
+enum access_verdict { ACCESS_ALLOWED, ACCESS_UNKNOWN_USER, ACCESS_FORBIDDEN, ACCESS_REVIEW_FAILED };
 /* May the token's user get the path? Blocks. */
 enum access_verdict component_access(struct kube_client *client, const char *token,
                                      const char *path);

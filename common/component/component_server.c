@@ -105,6 +105,8 @@ static enum MHD_Result reply_protected(struct page_request *r, int status, const
             metrics_render_health(&body, is_ready(r->server, &why));
         return reply_as(r, 200, "text/plain; version=0.0.4; charset=utf-8", buf_str(&body));
     }
+    if (status == 500)
+        return reply_text(r, 500, "Internal Server Error: the apiserver could not be asked to authorize the request\n");
     if (status != 403)
         return reply_text(r, (unsigned)status,
                           status == 401 ? "Unauthorized\n" : "too many requests\n");
@@ -141,7 +143,9 @@ static void *review_access(void *request)
     struct page_request *r = request;
     enum access_verdict verdict = r->user ? component_access_of_user(r->server->client, r->user, r->path)
                                           : component_access(r->server->client, r->token, r->path);
-    resume_request(r, verdict == ACCESS_ALLOWED ? 200 : verdict == ACCESS_UNKNOWN_USER ? 401 : 403);
+    static const int statuses[] = {[ACCESS_ALLOWED] = 200, [ACCESS_UNKNOWN_USER] = 401,
+                                   [ACCESS_FORBIDDEN] = 403, [ACCESS_REVIEW_FAILED] = 500};
+    resume_request(r, statuses[verdict]);
     return NULL;
 }
 

@@ -249,7 +249,7 @@ static enum server_verdict authorize_subresource(struct server_auth *a, const cJ
         /* An administrator can still examine a node that has lost the API. */
         if (is_master(user) && (!failure || failure->code == 0 || failure->code >= 500))
             return SERVER_ALLOWED;
-        return SERVER_FORBIDDEN; /* not remembered: the next may be luckier */
+        return SERVER_REVIEW_FAILED; /* not remembered: the next may be luckier */
     }
     bool ok = json_bool(answer, "status.allowed", false);
     int64_t allowed_ms = server_auth_settings.allowed_ms;
@@ -275,9 +275,12 @@ static enum server_verdict authorize_request(struct server_auth *a, const struct
     server_attributes(httpd_method(r), httpd_path(r), &want);
     enum server_verdict verdict = SERVER_FORBIDDEN;
     for (size_t i = 0; i < ARRAY_LEN(want.subresources) && want.subresources[i]; i++) {
-        verdict = authorize_subresource(a, user, want.verb, want.subresources[i], may_ask);
-        if (verdict != SERVER_FORBIDDEN)
-            break;
+        enum server_verdict one =
+            authorize_subresource(a, user, want.verb, want.subresources[i], may_ask);
+        if (one == SERVER_REVIEW_FAILED)
+            verdict = one;
+        else if (one != SERVER_FORBIDDEN)
+            return one;
     }
     return verdict;
 }

@@ -24,7 +24,13 @@ struct server_attributes {
 };
 void server_attributes(const char *method, const char *path, struct server_attributes *out);
 
-enum server_verdict { SERVER_ALLOWED, SERVER_UNKNOWN_USER, SERVER_FORBIDDEN, SERVER_MUST_ASK };
+enum server_verdict {
+    SERVER_ALLOWED,
+    SERVER_UNKNOWN_USER,
+    SERVER_FORBIDDEN,
+    SERVER_REVIEW_FAILED,
+    SERVER_MUST_ASK
+};
 /* Decides from the client certificate and the caches alone, so an I/O thread may call it. Returns
  * SERVER_MUST_ASK if they are not enough. *who gets the user's name if it is known; the caller
  * frees it. */

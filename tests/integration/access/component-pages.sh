@@ -70,4 +70,14 @@ for pair in scheduler:/healthz,/readyz,/livez,/metrics:403 'controller-manager:/
     comes_to "$name serves metrics to anybody with the paths $paths" '^200$' status -k --noproxy '*' "$pages/metrics"
     check_equal "... and /metrics/slis only if they match it" "$slis" "$(status -k --noproxy '*' "$pages/metrics/slis")"
 done
+
+echo "-- without an apiserver"
+pages=https://127.0.0.1:$((++port))
+sed "s|$API|https://127.0.0.1:$((CP_PORT + 19))|" "$pki/admin.kubeconfig" >"$pki/unreachable.kubeconfig"
+build/bin/scheduler --kubeconfig="$pki/unreachable.kubeconfig" --leader-elect=false --bind-address=127.0.0.1 --secure-port="$port" \
+    --client-ca-file="$pki/ca.crt" 2>"$CP_DIR/unreachable.log" &
+CP_PIDS+=($!)
+comes_to "a request that cannot be authorized is an error, not forbidden" '^500$' \
+    status -k --cert "$pki/nobody.crt" --key "$pki/nobody.key" "$pages/metrics"
+check_equal "a token that cannot be reviewed is unknown" 401 "$(status -k -H "Authorization: Bearer reader" "$pages/metrics")"
 finish

@@ -45,7 +45,8 @@ static void serve(struct httpd_request *r, void *unused)
     static const int codes[] = {[SERVER_ALLOWED] = 200,
                                 [SERVER_UNKNOWN_USER] = 401,
                                 [SERVER_FORBIDDEN] = 403,
-                                [SERVER_MUST_ASK] = 500};
+                                [SERVER_REVIEW_FAILED] = 500,
+                                [SERVER_MUST_ASK] = 599};
     (void)unused;
     cleanup_free char *known = NULL, *asked = NULL;
     int before = reviews;
@@ -136,7 +137,8 @@ START_TEST(an_answer_holds_only_for_its_question_and_a_failure_for_none)
     permitted = "jane get metrics";
     failure_code = 503;
     ck_assert_int_eq(status_of("Bearer jane", "GET", "/stats"), 200);
-    ck_assert_int_eq(status_of("Bearer jane", "GET", "/metrics"), 403);
+    ck_assert_int_eq(status_of("Bearer jane", "GET", "/metrics"), 500);
+    ck_assert_int_eq(status_of("Bearer jane", "GET", "/pods"), 500);
     ck_assert_int_eq(status_of("Bearer admin", "GET", "/metrics"), 401);
     failure_code = 0;
     ck_assert_int_eq(status_of("Bearer jane", "GET", "/metrics"), 200);
@@ -154,7 +156,7 @@ START_TEST(a_revoked_administrator_is_soon_refused_unless_the_api_server_is_down
     failure_code = 500;
     ck_assert_int_eq(status_of("Bearer revocable-admin", "GET", "/metrics"), 200);
     failure_code = 403;
-    ck_assert_int_eq(status_of("Bearer revocable-admin", "GET", "/metrics"), 403);
+    ck_assert_int_eq(status_of("Bearer revocable-admin", "GET", "/metrics"), 500);
 }
 END_TEST
 
