@@ -254,6 +254,7 @@ def watches():
     """Under ThreadSanitizer, this also makes the keeper, the cache and a watch's own thread meet."""
     future = send(f"{BOATS}?watch=1&resourceVersion=999999&timeoutSeconds=30")
     short = send(f"{BOATS}?watch=1&allowWatchBookmarks=true&timeoutSeconds=4")
+    lasting = send(f"{BOATS}?watch=1")
     maps = "/api/v1/namespaces/c/configmaps"
     for i in range(12):
         admin.must("POST", maps, named(f"large-{i}", data={"key": "x" * 1000000}))
@@ -263,9 +264,12 @@ def watches():
         for k in range(5):
             admin.must("POST", maps, named(f"small-{i}-{k}"))
         add_boat(f"boat-{i}")
-    events = [json.loads(line) for line in response_of(short)]
-    check_equal("a converted watch gets its events", ["boat.example/v2"] * 10,
-                [event["object"]["apiVersion"] for event in events if event["type"] == "ADDED"])
+    with lasting, response_of(lasting) as response:
+        events = [json.loads(response.readline()) for _ in range(10)]
+    check_equal("a converted watch gets its events", [("ADDED", "boat.example/v2", f"boat-{i}") for i in range(10)],
+                [(event["type"], event["object"]["apiVersion"], event["object"]["metadata"]["name"]) for event in events])
+    added = [event for event in map(json.loads, response_of(short)) if event["type"] != "BOOKMARK"]
+    check_equal("one with a timeout gets those until then", events[:len(added)], added)
     check_equal("a converted watch from a revision that the store has not reached gets 410", [410],
                 [json.loads(line)["object"].get("code") for line in response_of(future)])
 
