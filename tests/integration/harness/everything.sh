@@ -47,7 +47,8 @@ END
 commit() { git add --all && git -c user.name=test -c user.email=test@example.com commit --quiet --allow-empty --message test; }
 git init --quiet && commit
 first=$(git rev-parse HEAD)
-everything() { : >build/ran && env --default-signal=INT -u MAKEFLAGS -u SUITE setsid --fork --wait make -s test-everything "$@"; }
+unset MAKEFLAGS SUITE TEST_LOGS
+everything() { : >build/ran && env --default-signal=INT setsid --fork --wait make -s test-everything "$@"; }
 ran() { xargs <build/ran; }
 
 touch build/{fail-suite-2,fail-test-vm-1,interrupt-test-kind-2}

@@ -24,10 +24,10 @@ check "a component's log quotes it, and a join token" on one systemd-run --wait 
 
 # The crash is on purpose, so it must not fail this suite.
 crash() { on one systemctl kill --signal=SEGV --kill-whom=main skiff-scheduler; }
-has_crashed() { on one journalctl --unit skiff-scheduler | grep -qE 'code=(killed|dumped)|Sanitizer'; }
+has_crashed() { on one journalctl --unit skiff-scheduler | grep -qE 'code=(killed|dumped)|==ABORTING'; }
 check "the scheduler crashes" crash
 check "and the journal has that" eventually 30 has_crashed
-[ -z "${SKIFF_FAULT_LOG:-}" ] || sed -e '/^scheduler\[/d' "$SKIFF_FAULT_LOG" >"$MACHINES/faults"
+[ -z "${SKIFF_FAULT_LOG:-}" ] || sed -e '/^scheduler\[/d; /Sanitizer: SEGV/,/==ABORTING/d' "$SKIFF_FAULT_LOG" >"$MACHINES/faults"
 [ -z "${SKIFF_FAULT_LOG:-}" ] || cat "$MACHINES/faults" >"$SKIFF_FAULT_LOG"
 
 check_output "the manual's command writes a report" 'Wrote skiff-report.txt' on one sh -c 'cd && skiff status --report skiff-report.txt'
@@ -37,7 +37,6 @@ for part in "Skiff v$(<VERSION)" '^containerd ' '^ok +API' 'username: robot' \
     'apiserver.*: I[0-9]{4} ' 'coredns.*\.log$' 'quoted: .removed. '; do
     check_output "the report has: $part" "$part" cat "$report"
 done
-check_output "its crashes come first, in their order" 'crashed: signal SIGSEGV$' sed -n '/^==== Crashes/{n;p}' "$report"
 credentials() {
     printf '%s\n' planted- "${token:7:16}" "${token##*:}"
     sed -n 's/.*secret: *//p' "$root/etc/kubernetes/pki/encryption.yaml" | tr -d '"'
@@ -46,12 +45,18 @@ credentials() {
 credentials_in_report() { grep -Ff <(credentials) "$report" || [ $? -eq 1 ]; }
 check_empty "it has no credential" credentials_in_report
 
-check "the symbols are packed" env OUT="$MACHINES" deploy/release/symbols
-tar -C "$MACHINES" -xf "$MACHINES"/skiff-symbols_*.tar.gz
-symbolize() { "$MACHINES/skiff-symbols/symbolize" <"$report"; }
-check_output "they name the functions of the stripped program" 'at scheduler\+0x[0-9a-f]+ main$' symbolize
+if [[ ${SAN:-} == @(1|thread) ]]; then
+    crash_line='Sanitizer: SEGV' # they write their own reports
+else
+    crash_line='crashed: signal SIGSEGV'
+    check_output "its crashes come first, in their order" 'crashed: signal SIGSEGV$' sed -n '/^==== Crashes/{n;p}' "$report"
+    check "the symbols are packed" env OUT="$MACHINES" deploy/release/symbols
+    tar -C "$MACHINES" -xf "$MACHINES"/skiff-symbols_*.tar.gz
+    symbolize() { "$MACHINES/skiff-symbols/symbolize" <"$report"; }
+    check_output "they name the functions of the stripped program" 'at scheduler\+0x[0-9a-f]+ main$' symbolize
+fi
 
 echo '{' >"$root/etc/kubernetes/skiff-state.json"
-check_output "a damaged state does not prevent a report" 'crashed: signal SIGSEGV' on one skiff status --report -
+check_output "a damaged state does not prevent a report" "$crash_line" on one skiff status --report -
 check_lacks "which has no password either" 'planted-(password|proxy|command)' echo "$LAST_OUTPUT"
 finish
