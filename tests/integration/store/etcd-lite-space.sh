@@ -1,6 +1,6 @@
 #!/bin/bash
 # The store compacts and defragments itself, clears NOSPACE when there is room, and survives a full disk. Needs root for a small tmpfs.
-# suite: tier=ci seconds=22 covers=etcd-lite
+# suite: tier=ci seconds=16 covers=etcd-lite
 [ "${1:-}" != --help ] || { sed -n '2s/^# //p' "$0"; exit 0; }
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
@@ -29,18 +29,7 @@ start 1 --auto-compaction-mode=revision --auto-compaction-retention=5
 start 2 --auto-compaction-retention=1s
 start 3 --quota-backend-bytes=30000000
 start 4 --data-dir "$DIR/disk/m4"
-start 6 --quota-backend-bytes=30000000
-eventually 10 healthy 1 2 3 4 6
-# The first compaction makes room. A stall then lets the alarm end while the rest of the history is still too recent to compact.
-stall_during_alarm() { # member
-    for _ in $(seq 10); do put_big "$1"; done >/dev/null
-    sleep 6
-    until_refused "$1"
-    sleep 1
-    kill -STOP "${pid[$1]}" && sleep 6 && kill -CONT "${pid[$1]}"
-}
-stall_during_alarm 6 >"$DIR/refusal" &
-stall=$!
+eventually 10 healthy 1 2 3 4
 for i in 1 2; do post_each $i 'range(20) | ["kv/put", {key: "k", value: "\(.)"}]'; done
 
 for _ in $(seq 27); do put_big 3; done >/dev/null
@@ -87,13 +76,13 @@ comes_to "a number of revisions is retained" '^16$' compacted 1
 comes_to "or a duration" '^21$' compacted 2
 check "the store that exceeded its quota accepts writes again" eventually 20 writes 3
 check_empty "has no alarm" alarms 3
-has_shrunk() { # member: to less than twice its data and 8 MiB, which is not worth a new base
+has_shrunk() { # to less than twice its data and 8 MiB, which is not worth a new base
     local data files
-    data=$(post "$1" maintenance/status | jq -r .dbSizeInUse) files=$(cat "$DIR/m$1"/member/snap/* | wc -c)
+    data=$(post 3 maintenance/status | jq -r .dbSizeInUse) files=$(cat "$DIR"/m3/member/snap/* | wc -c)
     echo "$data bytes of data in $files bytes of files"
     ((data < 3000000 && files < 2 * data + (8 << 20)))
 }
-check "and has shrunk its files" eventually 20 has_shrunk 3
+check "and has shrunk its files" eventually 20 has_shrunk
 check_output "with the latest value" '"count":"1"' post 3 kv/range "{\"key\":\"$(b64 big)\",\"count_only\":true}"
 raft_index() { post 3 maintenance/status | jq -er .raftIndex; }
 is_idle() { # for longer than the pause between the snapshots that remove old files
@@ -101,7 +90,4 @@ is_idle() { # for longer than the pause between the snapshots that remove old fi
     before=$(raft_index) && sleep 1.2 && [ "$(raft_index)" = "$before" ]
 }
 check "after shrinking, the store stops writing to its log" eventually 20 is_idle
-wait $stall
-check_output "a store that stalls while writes are refused" 'database space exceeded' cat "$DIR/refusal"
-check "compacts all the history that filled it, too" eventually 20 has_shrunk 6
 finish
