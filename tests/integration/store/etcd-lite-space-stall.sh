@@ -11,7 +11,7 @@ prerequisite "the store starts" eventually 10 healthy 1
 
 printf '{"key":"%s","value":"%s"}' "$(b64 big)" "$(head -c 1000000 /dev/zero | base64 -w0)" >"$DIR/big"
 overwrite() { for _ in $(seq "$1"); do post 1 kv/put "@$DIR/big" | grep -v revision && return; done || true; }
-has_one_value() { post 1 maintenance/status | jq -e '.dbSizeInUse | tonumber | debug < 3000000'; }
+has_one_value() { post 1 maintenance/status | jq -en 'input | .dbSizeInUse | tonumber | debug < 3000000'; }
 
 # Compacting these first values makes room. The stall then lets the alarm end while the others are still too recent to compact.
 overwrite 10
