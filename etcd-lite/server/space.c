@@ -2,6 +2,7 @@
  * Only the leader compacts by retention, but any member does when its own space runs short.
  * Compactions and alarms go through the log like those of clients. */
 #include "etcd-lite/server/space.h"
+#include <sys/param.h>
 #include <sys/statvfs.h>
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -138,8 +139,7 @@ void space_tick(struct space *space, int64_t now)
     if (space->recovering)
         space->full_revision = revision;
     /* This continues after the alarm, which can end before the last writes are old enough. */
-    compact(space, when_full < space->full_revision ? when_full : space->full_revision,
-            "the space quota is exceeded", now);
+    compact(space, MIN(when_full, space->full_revision), "the space quota is exceeded", now);
     if (disk_short || (quota && bytes > quota / 4 * 3))
         compact(space, when_short, "space is running short", now);
     if ((s->o.retention_ms || s->o.retention_revisions) && node_is_leader(s))

@@ -418,15 +418,15 @@ static void dispatch_or_refuse(struct kubelet *k, struct httpd_request *r,
         dispatch(k, r, debugging_handlers);
     } else if (verdict == SERVER_UNKNOWN_USER) {
         reply_text(r, 401, "Unauthorized");
-    } else if (verdict == SERVER_REVIEW_FAILED) {
-        struct server_attributes want;
-        server_attributes(httpd_method(r), httpd_path(r), &want);
-        cleanup_free char *text = mem_printf("Authorization error (user=%s, verb=%s, resource=nodes, subresource=%s)", who,
-                                             want.verb, want.subresources[0]);
-        reply_text(r, 500, text);
     } else {
         struct server_attributes want;
         server_attributes(httpd_method(r), httpd_path(r), &want);
+        if (verdict == SERVER_REVIEW_FAILED) {
+            cleanup_free char *text = mem_printf("Authorization error (user=%s, verb=%s, resource=nodes, subresource=%s)",
+                                                 who, want.verb, want.subresources[0]);
+            reply_text(r, 500, text);
+            return;
+        }
         cleanup_free char *text =
             mem_printf("Forbidden (user=%s, verb=%s, resource=nodes, subresource(s)=[%s%s%s])\n", who ? who : "", want.verb,
                        want.subresources[0], want.subresources[1] ? " " : "",

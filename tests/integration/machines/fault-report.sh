@@ -49,7 +49,7 @@ if [[ ${SAN:-} == @(1|thread) ]]; then
     crash_line='Sanitizer: SEGV' # they write their own reports
 else
     crash_line='crashed: signal SIGSEGV'
-    check_output "its crashes come first, in their order" 'crashed: signal SIGSEGV$' sed -n '/^==== Crashes/{n;p}' "$report"
+    check_output "its crashes come first, in their order" "$crash_line\$" sed -n '/^==== Crashes/{n;p}' "$report"
     check "the symbols are packed" env OUT="$MACHINES" deploy/release/symbols
     tar -C "$MACHINES" -xf "$MACHINES"/skiff-symbols_*.tar.gz
     symbolize() { "$MACHINES/skiff-symbols/symbolize" <"$report"; }
