@@ -126,9 +126,10 @@ def check_readers(paths):
 
 
 def open_endless(path):
-    client = Client(path, 0)
-    with client.deadline(30 * PATIENCE):
-        client.wait_for_bytes(sent=1_000_000, received=random.Random(f"{SEED} {path.name}").randrange(100_000, 1_000_000))
+    with STARTING:
+        client = Client(path, 0)
+        with client.deadline(30 * PATIENCE):
+            client.wait_for_bytes(sent=1_000_000, received=random.Random(f"{SEED} {path.name}").randrange(100_000, 1_000_000))
     return client
 
 
