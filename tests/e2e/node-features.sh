@@ -74,7 +74,7 @@ decoded() { # SUBRESOURCE FILTER: the apiserver decodes what GetPod returns
     pods_api get "$(field sized '{.metadata.uid}')" | curl -sS --unix-socket "$WORK/api" -X PUT -H 'Content-Type: application/vnd.kubernetes.protobuf' \
         --data-binary @- "http://localhost/api/v1/namespaces/$NS/pods/sized$1?dryRun=All" | jq -S "$2"
 }
-is_as_in_api() { diff <(decoded "$@") <(kn get pod sized -o json | jq -Se "$2" || echo failed); }
+is_as_in_api() { diff <(decoded "$@") <(kn get pod sized -o json | jq -Sen "input | $2" || echo failed); }
 check "GetPod returns the pod's spec" eventually 5 is_as_in_api '' .spec
 check "and its status" eventually 5 is_as_in_api /status '.status | .conditions |= sort_by(.type)'
 check_output "ListPods has it" '^sized$' pods_api list

@@ -40,6 +40,10 @@ WEAK_SHELL_FORMS = [
         rf"""\bcheck_fails\s+{QUOTED}\s+(?:[^\s'"\\]|''|""|['"]\.\*?['"])""",
         "check_fails needs the expected message, in quotes, before the command",
     ),
+    (
+        r"""\bjq\s+-(?![a-zA-Z]*[ns])[a-zA-Z]*e""",
+        "jq 1.6 succeeds on empty input: use jq -en 'input | ...'",
+    ),
 ]
 
 

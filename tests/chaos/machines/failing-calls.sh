@@ -54,7 +54,8 @@ try_backup() {
 prepare_upgrade() { burst=100; }
 is_in_force() {
     runs_with "$name" scheduler "--kube-api-burst=$burst" && k get nodes &&
-        jq -e "(.trial | not) and (.applied.settings | tostring | contains(\"$burst\"))" "$root/etc/kubernetes/skiff-state.json"
+        jq -en "input | (.trial | not) and (.applied.settings | tostring | contains(\"$burst\"))" \
+            "$root/etc/kubernetes/skiff-state.json"
 }
 try_upgrade() {
     add_settings "scheduler: {extraArgs: {kube-api-burst: $((burst += 1000))}}"

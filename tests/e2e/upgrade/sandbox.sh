@@ -53,11 +53,12 @@ install_application() {
 # What the user has written, with the identity of each object.
 objects() {
     k get configmap/shop secret/shop service/shop deployment/shop deployment/ledger pvc/ledger order/first -o json |
-        jq -eS '.items | map({kind, data, spec, uid: .metadata.uid, generation: .metadata.generation})'
+        jq -Sen 'input | .items | map({kind, data, spec, uid: .metadata.uid, generation: .metadata.generation})'
 }
 containers_of() { # kubectl's options
     k get pods "$@" -o json |
-        jq -er '.items[] | [.metadata.name, .metadata.uid, .status.podIP, (.status.containerStatuses[] | .containerID, .restartCount, .state.running.startedAt)] | @tsv'
+        jq -ern 'input | .items[] | [.metadata.name, .metadata.uid, .status.podIP,
+            (.status.containerStatuses[] | .containerID, .restartCount, .state.running.startedAt)] | @tsv'
 }
 containers() { containers_of -l 'app in (shop, ledger)'; }
 demo() { containers_of -n my-nest-app; }

@@ -130,7 +130,7 @@ two=$!
 wait $one $two
 services=$(k get svc -o json)
 check_equal "50 services from two apiservers" 50 "$(jq '[.items[]|select(.metadata.name|test("^s[ab]-"))]|length' <<<"$services")"
-duplicates() { jq -er "$1" <<<"$services" | sort | uniq -d; }
+duplicates() { jq -ern "input | $1" <<<"$services" | sort | uniq -d; }
 check_empty "no cluster IP twice" duplicates '.items[].spec.clusterIP'
 check_empty "no node port twice" duplicates '.items[].spec.ports[].nodePort // empty'
 ip=$(jq -r '.items[]|select(.metadata.name=="sa-1").spec.clusterIP' <<<"$services")

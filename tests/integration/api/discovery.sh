@@ -73,7 +73,7 @@ check "each document of OpenAPI v3 under the hash that its index says" bash -c '
     failed=0
     while read -r url; do
         out=$("$@" -D "$0/h" -o "$0/doc" -w "%{http_code}" "'"$API"'$url")
-        [ "$out" = 200 ] && jq -e ".openapi==\"3.0.0\" and (.paths|length>0)" "$0/doc" >/dev/null && grep -qi "^cache-control: .*immutable" "$0/h" || { echo "$url: $out"; cat "$0/h"; failed=1; }
+        [ "$out" = 200 ] && jq -en "input | .openapi==\"3.0.0\" and (.paths|length>0)" "$0/doc" >/dev/null && grep -qi "^cache-control: .*immutable" "$0/h" || { echo "$url: $out"; cat "$0/h"; failed=1; }
     done < <("$@" "'"$API"'/openapi/v3" | jq -r ".paths[].serverRelativeURL")
     exit $failed' "$WORK" "${CURL[@]}"
 check_equal "an old hash leads to the new one" 301 "$(status_of "$API/openapi/v3/apis/apps/v1?hash=0123")"

@@ -44,7 +44,8 @@ create_replica_set() {
 # There is no node, so the scheduler's verdict on the pod shows that both programs work.
 pods_of() { api_get "/api/v1/namespaces/default/pods?labelSelector=a%3D$1" '[.items[].status.conditions[]?.reason] | join(" ")'; }
 leads_store() {
-    "${CURL[@]}" --unix-socket "$CP_DIR/m$1.sock" -d '{}' http://localhost/v3/maintenance/status | jq -e '.leader == .header.member_id'
+    "${CURL[@]}" --unix-socket "$CP_DIR/m$1.sock" -d '{}' http://localhost/v3/maintenance/status |
+        jq -en 'input | .leader == .header.member_id'
 }
 store_leader() { for i in 0 1 2; do leads_store $i >/dev/null && echo $i && return; done; }
 writes_besides_leases() { jq -r 'select(.userAgent | startswith("kube-")) | .objectRef.resource' "$CP_DIR/audit0.log" | grep -vc leases; }

@@ -207,7 +207,7 @@ for node in a1 b1; do set_node_status $node True "10.1.0.${NUMBER[$node]}" "fd00
 
 if ip link add probe type wireguard 2>/dev/null; then
     echo "WireGuard"
-    key_of() { on "$1" ip -j link show skiff-wg | jq -er '.[0].ifalias'; }
+    key_of() { on "$1" ip -j link show skiff-wg | jq -ern 'input | .[0].ifalias'; }
     use_network wireguard skiff-wg
     for node in a1 b1; do
         prerequisite "$node has a key" eventually 10 key_of $node

@@ -29,7 +29,7 @@ start_at 2 3
 second_leads() {
     local status
     healthy 1 2 && status=$(post 2 maintenance/status) || return
-    jq -e '.leader == .header.member_id' <<<"$status" && return
+    jq -en 'input | .leader == .header.member_id' <<<"$status" && return
     post 1 maintenance/transfer-leadership "$(jq -c '{targetID: .header.member_id}' <<<"$status")"
     false
 }

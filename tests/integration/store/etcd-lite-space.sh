@@ -84,7 +84,7 @@ has_shrunk() { # to less than twice its data and 8 MiB, which is not worth a new
 }
 check "and has shrunk its files" eventually 20 has_shrunk
 check_output "with the latest value" '"count":"1"' post 3 kv/range "{\"key\":\"$(b64 big)\",\"count_only\":true}"
-raft_index() { post 3 maintenance/status | jq -er .raftIndex; }
+raft_index() { post 3 maintenance/status | jq -ern 'input | .raftIndex'; }
 is_idle() { # for longer than the pause between the snapshots that remove old files
     local before
     before=$(raft_index) && sleep 1.2 && [ "$(raft_index)" = "$before" ]

@@ -131,7 +131,8 @@ step_pods() {
 slice_of() { echo "/sys/fs/cgroup/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-pod$(kn get pod "$1" -o 'jsonpath={.metadata.uid}' | tr - _).slice"; }
 has_pressure() {
     k get --raw /api/v1/nodes/first/proxy/stats/summary |
-        jq -e '.node.cpu.psi.some.total > 0 and ([.pods[] | select(.podRef.name == "first")][0].containers[0] | .cpu.psi.some.total >= 0 and .io.psi != null)'
+        jq -en 'input | .node.cpu.psi.some.total > 0 and
+            ([.pods[] | select(.podRef.name == "first")][0].containers[0] | .cpu.psi.some.total >= 0 and .io.psi != null)'
 }
 
 step_node() {

@@ -12,7 +12,7 @@ wait_until() {
 }
 
 api_raw() { "${CURL[@]}" "$API$1"; }
-api_holds() { api_raw "$1" | jq -e "$2" >/dev/null; } # path, jq's condition
+api_holds() { api_raw "$1" | jq -en "input | $2" >/dev/null; } # path, jq's condition
 # watch_until COLLECTION NAME CONDITION: waits as `kubectl wait` does. Polling would add its pause, and the processor time of
 # curl and jq, to cases that take only a second.
 watch_until() {

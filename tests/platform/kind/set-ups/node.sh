@@ -144,7 +144,8 @@ nodes:
     install_cni "$NODE" 10.0.0.0/24
     on_node systemctl restart containerd
     prints "system:node:$NODE" kubectl get csr --field-selector spec.signerName=kubernetes.io/kubelet-serving
-    request=$(kubectl get csr -o json | jq -er '.items[] | select(.status == {} and .spec.signerName == "kubernetes.io/kubelet-serving").metadata.name')
+    request=$(kubectl get csr -o json |
+        jq -ern 'input | .items[] | select(.status == {} and .spec.signerName == "kubernetes.io/kubelet-serving").metadata.name')
     kubectl certificate approve "$request"
     start_client
     eventually 10 in_client true
