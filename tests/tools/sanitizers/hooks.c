@@ -51,7 +51,9 @@ HOOK const char *__tsan_default_suppressions(void)
            "called_from_lib:libabsl_synchronization.so\n"
            "called_from_lib:libabsl_time_zone.so\n"
            /* glibc frees an ended thread's storage under a lock of its own. */
-           "race:_dl_deallocate_tls\n";
+           "race:_dl_deallocate_tls\n"
+           /* It does the same with its shared copy of resolv.conf when that file changes. */
+           "race:__libc_alloc_buffer_allocate\n";
 }
 
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
