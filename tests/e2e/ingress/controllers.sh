@@ -15,7 +15,8 @@ by_each() {
 # traffic_pages NAMESPACE: /traffic of each controller, through the API server.
 traffic_pages() {
     local pod
-    for pod in $(k -n ingress-nginx get pods -l app.kubernetes.io/component=controller -o jsonpath='{.items[*].metadata.name}'); do
+    for pod in $(k -n ingress-nginx get pods -l app.kubernetes.io/component=controller --field-selector status.phase=Running \
+        -o jsonpath='{.items[*].metadata.name}'); do
         k get --raw "/api/v1/namespaces/ingress-nginx/pods/$pod:10254/proxy/traffic?namespace=$1" || return
     done
 }
