@@ -3,6 +3,7 @@
  * cause and no test can preempt a pod. A worker may create no objects, and asks its own programs.
  */
 #include "common/api/conditions.h"
+#include "common/api/node_nat.h"
 #include "common/base/address.h"
 #include "common/base/fnv.h"
 #include "common/base/mem.h"
@@ -216,8 +217,13 @@ static bool kubelet_serves(struct effect_test *test, struct error **err)
     cleanup_free char *authority =
         address_join(node_address(node), reachability_kubelet_port(node));
     cleanup_free char *url = mem_printf("https://%s/healthz", authority);
+    cleanup_free char *ca = file_text(CA_FILE);
+    /* Behind NAT the certificate has no address, and the apiserver checks the node's name. */
     struct tls_client *tls =
-        tls_client_new(CA_FILE, KUBELET_CLIENT_PAIR, KUBELET_CLIENT_PAIR, false);
+        ca && node_is_behind_nat(node)
+            ? tls_client_new_named(machine_name(test->machine), ca, KUBELET_CLIENT_PAIR,
+                                   KUBELET_CLIENT_PAIR, false)
+            : tls_client_new(CA_FILE, KUBELET_CLIENT_PAIR, KUBELET_CLIENT_PAIR, false);
     struct http_client *http = http_client_new(tls, 0, 0);
     cleanup_http_response struct http_response response = {0};
     struct http_request request = {
