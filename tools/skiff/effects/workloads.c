@@ -217,13 +217,11 @@ static bool kubelet_serves(struct effect_test *test, struct error **err)
     cleanup_free char *authority =
         address_join(node_address(node), reachability_kubelet_port(node));
     cleanup_free char *url = mem_printf("https://%s/healthz", authority);
-    cleanup_free char *ca = file_text(CA_FILE);
-    /* Behind NAT the certificate has no address, and the apiserver checks the node's name. */
     struct tls_client *tls =
-        ca && node_is_behind_nat(node)
-            ? tls_client_new_named(machine_name(test->machine), ca, KUBELET_CLIENT_PAIR,
-                                   KUBELET_CLIENT_PAIR, false)
-            : tls_client_new(CA_FILE, KUBELET_CLIENT_PAIR, KUBELET_CLIENT_PAIR, false);
+        tls_client_new(CA_FILE, KUBELET_CLIENT_PAIR, KUBELET_CLIENT_PAIR, false);
+    /* Behind NAT the certificate has no address, and the apiserver checks the node's name. */
+    if (node_is_behind_nat(node))
+        tls_client_set_route(tls, NULL, machine_name(test->machine));
     struct http_client *http = http_client_new(tls, 0, 0);
     cleanup_http_response struct http_response response = {0};
     struct http_request request = {
