@@ -8,12 +8,7 @@ ask() { on worker-1 dig +short +tries=2 +timeout=$((2 * PATIENCE)) "@${AT:-$DNS_
 address() { ask "$@" "$ADDRESS_TYPE"; }
 header() { on worker-1 dig +tries=2 +timeout=$((2 * PATIENCE)) "@${AT:-$DNS_IP}" "$@"; }
 check "two copies are ready" k -n kube-system wait deployment/coredns --for=jsonpath='{.status.readyReplicas}'=2 --timeout=60s
-# An earlier suite that has shut a node down leaves completed pods behind.
-running_servers() { # field
-    k -n kube-system get pods -l k8s-app=kube-dns --field-selector status.phase=Running -o json |
-        jq -r ".items[] | select(.metadata.deletionTimestamp == null) | $1"
-}
-SERVERS=$(running_servers .status.podIP)
+SERVERS=$(running_pods kube-system k8s-app=kube-dns .status.podIP)
 # Each server hears of a change in its own time: waits for all, then prints the answer through their Service.
 by_each() { # regex, command...
     local server
@@ -204,7 +199,7 @@ ask_until() { # file: asks while it exists; prints the time of each question wit
 both_ready() { [ "$(k -n kube-system get deployment coredns -o jsonpath='{.status.readyReplicas}{.status.unavailableReplicas}')" = 2 ]; }
 asking=$(mktemp)
 ask_until "$asking" >"$asking.lost" &
-pod=$(running_servers .metadata.name | head -n 1)
+pod=$(running_pods kube-system k8s-app=kube-dns .metadata.name | head -n 1)
 check "a server's pod is deleted" k -n kube-system delete pod "$pod" --wait=true
 check "another one takes its place" eventually 30 both_ready
 check_empty "no question was lost" cat "$asking.lost"

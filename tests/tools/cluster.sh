@@ -46,12 +46,22 @@ pod_uids() { kn get pods -o jsonpath='{range .items[*]}{.metadata.uid} {end}' "$
 restarts() { kn get pods -o jsonpath='{range .items[*]}{.metadata.uid}={.status.containerStatuses[*].restartCount} {end}' "$@"; }
 # Pods of the selection as JSONPath yields.
 pods_path() { kn get pods -l "$1" -o jsonpath="$2"; }
+# running_pods NAMESPACE SELECTOR FIELD: without terminating pods, or the completed ones that a node's shutdown leaves behind.
+running_pods() {
+    k -n "$1" get pods -l "$2" --field-selector status.phase=Running -o json |
+        jq -r ".items[] | select(.metadata.deletionTimestamp == null) | $3"
+}
 # Process id, inside the host, of a component.
 component_pid() { on "$1" pgrep -f "^([^ ]*/)?$2( |\$)" | head -n 1; }
 component_runs() { [ -n "$(component_pid "$1" "$2")" ]; }
 component_restarted() { # host, component, old pid
     local pid
     pid=$(component_pid "$1" "$2") && [ -n "$pid" ] && [ "$pid" != "$3" ]
+}
+# running_pods NAMESPACE SELECTOR FIELD: without terminating pods, or the completed ones that a node's shutdown leaves behind.
+running_pods() {
+    k -n "$1" get pods -l "$2" --field-selector status.phase=Running -o json |
+        jq -r ".items[] | select(.metadata.deletionTimestamp == null) | $3"
 }
 # Process id, inside the host, of a container's main process: the first one in its pid namespace.
 container_pid() { # host, the container's id

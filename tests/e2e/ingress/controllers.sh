@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # Sourced when the ingress controllers are ready. Each hears of a change in its own time, and their Service leads to any of them.
-CONTROLLERS=$(k -n ingress-nginx get pods -l app.kubernetes.io/component=controller --field-selector status.phase=Running -o json |
-    jq -r '.items[] | select(.metadata.deletionTimestamp == null) | .status.podIP')
+CONTROLLERS=$(running_pods ingress-nginx app.kubernetes.io/component=controller .status.podIP)
 # await_each REGEX COMMAND...: until each controller answers so at its POD_PORT. COMMAND connects to $AT where that is set.
 await_each() {
     local pod
@@ -15,8 +14,7 @@ by_each() {
 # traffic_pages NAMESPACE: /traffic of each controller, through the API server.
 traffic_pages() {
     local pod
-    for pod in $(k -n ingress-nginx get pods -l app.kubernetes.io/component=controller --field-selector status.phase=Running \
-        -o jsonpath='{.items[*].metadata.name}'); do
+    for pod in $(running_pods ingress-nginx app.kubernetes.io/component=controller .metadata.name); do
         k get --raw "/api/v1/namespaces/ingress-nginx/pods/$pod:10254/proxy/traffic?namespace=$1" || return
     done
 }
