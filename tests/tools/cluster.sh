@@ -58,11 +58,6 @@ component_restarted() { # host, component, old pid
     local pid
     pid=$(component_pid "$1" "$2") && [ -n "$pid" ] && [ "$pid" != "$3" ]
 }
-# running_pods NAMESPACE SELECTOR FIELD: without terminating pods, or the completed ones that a node's shutdown leaves behind.
-running_pods() {
-    k -n "$1" get pods -l "$2" --field-selector status.phase=Running -o json |
-        jq -r ".items[] | select(.metadata.deletionTimestamp == null) | $3"
-}
 # Process id, inside the host, of a container's main process: the first one in its pid namespace.
 container_pid() { # host, the container's id
     on "$1" sh -c "for p in \$(grep -ls '$2' /proc/[0-9]*/cgroup | cut -d/ -f3); do grep -qsE '^NSpid:.*[[:space:]]1\$' /proc/\$p/status && exec echo \$p; done; exit 1"
