@@ -11,6 +11,7 @@
 #include "common/component/component_main.h"
 #include "common/component/component_server.h"
 #include "common/program/component.h"
+#include "common/client/kube_client_bulk.h"
 #include "common/client/leader_election.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -409,7 +410,10 @@ static struct kube_client *make_client(const char *kubeconfig, struct manager_op
         o->root_ca_data = mem_strdup(config.ca_data);
         o->root_ca_file = config.ca_data ? NULL : mem_strdup(config.ca_file);
     }
-    return component_connect(&config, "kube-controller-manager", err);
+    struct kube_client *client = component_connect(&config, "kube-controller-manager", err);
+    if (client)
+        kube_client_limit_handshakes(client);
+    return client;
 }
 
 /* What is under way comes to its end, then the lease is given up, so that the next leader need not

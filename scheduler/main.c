@@ -56,6 +56,7 @@ static struct kube_client *start(const struct config *config, struct error **err
     if (!client)
         return NULL;
     kube_client_keep_connections(client, WORKERS_MAX + 2);
+    kube_client_limit_handshakes(client);
     span_export_start_client("scheduler", NULL, client);
     scheduler = scheduler_new(client, config);
     zpages_start("kube-scheduler", scheduler_flags, COMPONENT_SERVER_PATHS);

@@ -330,6 +330,7 @@ static bool send_with_failover(struct kube_client *c, struct http_request q, con
         struct error *why = NULL;
         q.url = url;
         q.wake_fd = server->abandoned_fd;
+        q.dials_max = q.reserves_connection ? 0 : c->dials_max;
         int64_t started_us = time_monotonic_us();
         bool answered = write_gate_applies(c->gate, q.method, path_and_query)
                             ? exchange_through_gate(c, q, answer, &why)
@@ -415,11 +416,11 @@ static cJSON *read_answer(const struct http_response *answer, const char *method
 }
 
 static cJSON *exchange(struct kube_client *c, const char *method, const char *path_and_query, const char *accept,
-                       const char *content_type, const cJSON *body, int timeout_ms, struct error **err)
+                       const char *content_type, const cJSON *body, int timeout_ms, bool is_urgent, struct error **err)
 {
     cleanup_buf struct buf sent = {0}, headers = {0};
     cleanup_http_response struct http_response answer = {0};
-    struct http_request q = {.method = method, .connect_timeout_ms = CONNECT_TIMEOUT_MS};
+    struct http_request q = {.method = method, .connect_timeout_ms = CONNECT_TIMEOUT_MS, .reserves_connection = is_urgent};
     if (body) {
         json_print(body, &sent);
         q.body = buf_str(&sent);
@@ -456,7 +457,13 @@ static cJSON *exchange(struct kube_client *c, const char *method, const char *pa
 cJSON *kube_request_timeout(struct kube_client *c, const char *method, const char *path_and_query,
                             const char *content_type, const cJSON *body, int timeout_ms, struct error **err)
 {
-    return exchange(c, method, path_and_query, "application/json", content_type, body, timeout_ms, err);
+    return exchange(c, method, path_and_query, "application/json", content_type, body, timeout_ms, false, err);
+}
+
+cJSON *kube_request_urgent(struct kube_client *c, const char *method, const char *path_and_query, const cJSON *body,
+                           int timeout_ms, struct error **err)
+{
+    return exchange(c, method, path_and_query, "application/json", NULL, body, timeout_ms, true, err);
 }
 
 cJSON *kube_request(struct kube_client *c, const char *method, const char *path_and_query,
@@ -491,7 +498,7 @@ cJSON *kube_get_metadata(struct kube_client *c, const char *collection_path, str
 {
     return exchange(c, "GET", collection_path,
                     "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json", NULL, NULL,
-                    REQUEST_TIMEOUT_MS, err);
+                    REQUEST_TIMEOUT_MS, false, err);
 }
 
 cJSON *kube_create(struct kube_client *c, const char *collection_path, const cJSON *object,

@@ -116,6 +116,7 @@ struct kube_client *kube_client_for_account(struct kube_client *issuer, const ch
         return NULL;
     http_client_free(client->http);
     client->http = issuer->anonymous->http;
+    client->dials_max = issuer->dials_max;
     write_gate_free(client->gate);
     client->gate = issuer->gate;
     client->account = mem_alloc(sizeof *client->account);

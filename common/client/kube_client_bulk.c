@@ -2,12 +2,17 @@
 #include "common/http/http_client.h"
 #include "common/client/kube_client_internal.h"
 
-enum { IDLE_MS = 30000 };
+enum { IDLE_MS = 30000, HANDSHAKES_MAX = 2 };
 
 void kube_client_keep_connections(struct kube_client *c, unsigned count)
 {
     http_client_free(c->http);
     c->http = http_client_new(c->tls, count, IDLE_MS);
+}
+
+void kube_client_limit_handshakes(struct kube_client *c)
+{
+    c->dials_max = HANDSHAKES_MAX;
 }
 
 bool kube_create_text(struct kube_client *c, const char *collection_path, const struct buf *object,

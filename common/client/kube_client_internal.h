@@ -20,6 +20,7 @@ struct kube_client {
     int ca_fd, cert_fd, key_fd; /* memory files of inline credentials; -1 */
     struct tls_client *tls;
     struct http_client *http;
+    unsigned dials_max; /* for http_request */
     struct http2_client *watches;
     struct kube_servers *servers;
     struct write_gate *gate;        /* an account's client shares its issuer's */
@@ -37,6 +38,10 @@ void kube_client_wake_streams(void *client);
  * response came, whatever its status. */
 bool kube_client_send(struct kube_client *c, struct http_request q, const char *path_and_query,
                       struct http_response *answer, struct error **err);
+/* Like kube_request_timeout(), on a connection that is kept for such requests. It does not wait
+ * behind the client's other requests or their TLS handshakes. */
+cJSON *kube_request_urgent(struct kube_client *c, const char *method, const char *path_and_query,
+                           const cJSON *body, int timeout_ms, struct error **err);
 /* Counts a request in the metrics. status is 0 if no answer came. started_us is monotonic, or 0 for
  * a watch, whose duration is not recorded. */
 void kube_client_count_request(const char *server, const char *method, int status,

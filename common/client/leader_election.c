@@ -122,7 +122,7 @@ static bool announce_rival(struct leader_election *e, int64_t deadline_ms)
     json_map_set_str(json_ensure_object(lease, "metadata.annotations"), RIVAL_ANNOTATION,
                      time_format_micro(time_now_micros(), now));
     cleanup_error struct error *err = NULL;
-    cleanup_json cJSON *answer = kube_request_timeout(e->client, "PUT", e->path, NULL, lease, (int)timeout_ms, &err);
+    cleanup_json cJSON *answer = kube_request_urgent(e->client, "PUT", e->path, lease, (int)timeout_ms, &err);
     return answer != NULL;
 }
 
@@ -216,8 +216,8 @@ static bool write_lease(struct leader_election *e, bool exists, const cJSON *lea
     int64_t until_ms = write_gate_now_ms() + safe_ms(e), left = deadline_ms - time_monotonic_ms();
     if (until_ms < e->safe_until_ms) /* a shorter lease may be stored even if no answer comes */
         set_safe_until(e, until_ms);
-    cJSON *answer = kube_request_timeout(e->client, exists ? "PUT" : "POST", exists ? e->path : e->collection,
-                                         NULL, lease, left > 1 ? (int)left : 1, err);
+    cJSON *answer = kube_request_urgent(e->client, exists ? "PUT" : "POST", exists ? e->path : e->collection,
+                                        lease, left > 1 ? (int)left : 1, err);
     if (!answer)
         return false;
     observe(e, answer);
@@ -249,7 +249,7 @@ static bool try_acquire(struct leader_election *e, int timeout_ms)
         err = NULL;
     }
     int left = (int)(deadline - time_monotonic_ms());
-    cJSON *seen = kube_request_timeout(e->client, "GET", e->path, NULL, NULL, left > 1 ? left : 1, &err);
+    cJSON *seen = kube_request_urgent(e->client, "GET", e->path, NULL, left > 1 ? left : 1, &err);
     if (!seen && err->code != 404) {
         log_debug(2, "Cannot read the lease", "lease", e->name, "error", err->message);
         return false;
@@ -320,7 +320,7 @@ static bool has_rival_appeared(struct leader_election *e)
 {
     cleanup_error struct error *err = NULL;
     cleanup_free char *cached = mem_printf("%s?resourceVersion=0", e->path);
-    cleanup_json cJSON *seen = kube_request_timeout(e->client, "GET", cached, NULL, NULL, e->retry_period_ms, &err);
+    cleanup_json cJSON *seen = kube_request_urgent(e->client, "GET", cached, NULL, e->retry_period_ms, &err);
     return has_rival(seen);
 }
 
@@ -463,7 +463,7 @@ void leader_election_release(struct leader_election *e)
         json_set_int(lease, "spec.leaseDurationSeconds", 1);
         cleanup_error struct error *err = NULL;
         /* The process is stopping. If this takes too long, the lease just expires. */
-        cleanup_json cJSON *answer = kube_request_timeout(e->client, "PUT", e->path, NULL, lease, 3000, &err);
+        cleanup_json cJSON *answer = kube_request_urgent(e->client, "PUT", e->path, lease, 3000, &err);
         if (!answer)
             log_warn("Cannot release the lease", "lease", e->name, "error", error_message(err));
         if (e->gate) { /* for the event; the caller has stopped its work */

@@ -9,10 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include "common/http/http_reader.h"
 #include "common/base/fiber.h"
 #include "common/base/mem.h"
 #include "common/base/tcp.h"
+#include "common/base/thread.h"
 #include "common/base/timefmt.h"
 
 #define READ_SIZE 8192                /* on the stack of a thread that mostly waits */
@@ -31,6 +33,7 @@ struct idle {
     struct connection *connection;
     char *origin; /* "https://host:port" or a socket's path */
     int64_t since_ms;
+    bool is_reserved;
 };
 
 struct http_client {
@@ -40,6 +43,8 @@ struct http_client {
     pthread_mutex_t lock; /* of what follows */
     struct idle *idle;    /* the oldest first */
     unsigned idle_count;
+    unsigned dials;         /* those under way that have a dials_max */
+    pthread_cond_t changed; /* a connection has become idle, or one of the dials has ended */
     atomic_uint generation; /* connections of an earlier one are not kept */
 };
 
@@ -49,6 +54,7 @@ struct http_client *http_client_new(struct tls_client *tls, unsigned idle_max, i
     *c = (struct http_client){.tls = tls, .idle_max = idle_max, .idle_ms = idle_ms};
     c->idle = mem_alloc((idle_max + 1) * sizeof *c->idle);
     pthread_mutex_init(&c->lock, NULL);
+    thread_cond_init(&c->changed);
     return c;
 }
 
@@ -66,6 +72,7 @@ void http_client_free(struct http_client *c)
         idle_clear(&c->idle[i]);
     free(c->idle);
     pthread_mutex_destroy(&c->lock);
+    pthread_cond_destroy(&c->changed);
     free(c);
 }
 
@@ -87,13 +94,13 @@ void http_client_drop_connections(struct http_client *c)
 }
 
 /* The one used last is the likeliest to be alive. */
-static struct connection *take_idle(struct http_client *c, const char *origin)
+static struct connection *take_idle(struct http_client *c, const char *origin, bool is_reserved)
 {
     for (;;) {
         struct idle found = {0};
         pthread_mutex_lock(&c->lock);
         for (unsigned i = c->idle_count; i-- > 0 && !found.connection;)
-            if (!strcmp(c->idle[i].origin, origin))
+            if (c->idle[i].is_reserved == is_reserved && !strcmp(c->idle[i].origin, origin))
                 found = idle_remove(c, i);
         pthread_mutex_unlock(&c->lock);
         if (!found.connection)
@@ -111,10 +118,10 @@ static struct connection *take_idle(struct http_client *c, const char *origin)
 }
 
 static void give_idle(struct http_client *c, struct connection *connection, const char *origin,
-                      unsigned generation)
+                      unsigned generation, bool is_reserved)
 {
     int64_t now = time_monotonic_ms();
-    struct idle give = {connection, mem_strdup(origin), now};
+    struct idle give = {connection, mem_strdup(origin), now, is_reserved};
     for (;;) { /* the last pass adds; those before it close what is too old, or one too many,
                   without the lock */
         struct idle old = {0};
@@ -127,6 +134,7 @@ static void give_idle(struct http_client *c, struct connection *connection, cons
         else if (give.connection) {
             c->idle[c->idle_count++] = give;
             give.connection = NULL;
+            pthread_cond_signal(&c->changed);
             if (c->idle_count > c->idle_max)
                 old = idle_remove(c, 0);
         }
@@ -135,6 +143,28 @@ static void give_idle(struct http_client *c, struct connection *connection, cons
             return;
         idle_clear(&old);
     }
+}
+
+/* True if the caller may dial, and must then call end_dial(). Otherwise it has waited for a change. */
+static bool begin_dial(struct http_client *c, unsigned dials_max, int64_t deadline_ms)
+{
+    pthread_mutex_lock(&c->lock);
+    /* After the deadline a dial fails at once, with the usual error. */
+    bool may_dial = c->dials < dials_max || time_monotonic_ms() >= deadline_ms;
+    if (may_dial)
+        c->dials++;
+    else
+        thread_cond_wait_until(&c->changed, &c->lock, MIN(deadline_ms, INT64_MAX / 1000));
+    pthread_mutex_unlock(&c->lock);
+    return may_dial;
+}
+
+static void end_dial(struct http_client *c)
+{
+    pthread_mutex_lock(&c->lock);
+    c->dials--;
+    pthread_cond_broadcast(&c->changed);
+    pthread_mutex_unlock(&c->lock);
 }
 
 /* --- texts --- */
@@ -535,6 +565,25 @@ static struct connection *dial(const struct http_client *c, struct exchange *x, 
     return to;
 }
 
+/* Sets x->to, to NULL after an error. Returns whether the connection has been used before. */
+static bool find_connection(struct http_client *c, struct exchange *x, const char *origin, bool may_reuse,
+                            struct error **err)
+{
+    const struct http_request *q = x->q;
+    do {
+        if (may_reuse && q->reserves_connection)
+            x->to = take_idle(c, origin, true);
+        if (may_reuse && !x->to)
+            x->to = take_idle(c, origin, false);
+        if (x->to)
+            return true;
+    } while (q->dials_max && !begin_dial(c, q->dials_max, x->deadline_ms));
+    x->to = dial(c, x, err);
+    if (q->dials_max)
+        end_dial(c);
+    return false;
+}
+
 bool http_exchange(struct http_client *c, const struct http_request *q, struct http_response *r,
                    struct error **err)
 {
@@ -559,10 +608,7 @@ bool http_exchange(struct http_client *c, const struct http_request *q, struct h
             r->failure = HTTP_MALFORMED;
             again = false;
         } else {
-            x.to = again || q->source ? NULL : take_idle(c, origin);
-            bool kept = x.to != NULL;
-            if (!kept)
-                x.to = dial(c, &x, &why);
+            bool kept = find_connection(c, &x, origin, !again && !q->source, &why);
             ok = x.to && converse(&x, &head, &why);
             again =
                 !ok && kept && r->failure == HTTP_BROKEN && !x.heard && (may_repeat(q) || !r->sent);
@@ -572,7 +618,7 @@ bool http_exchange(struct http_client *c, const struct http_request *q, struct h
         if (ok && r->status == 101)
             *q->upgraded = x.to;
         else if (ok && x.keep)
-            give_idle(c, x.to, origin, generation);
+            give_idle(c, x.to, origin, generation, q->reserves_connection);
         else
             connection_close(x.to);
         if (again)

@@ -49,6 +49,10 @@ struct http_request {
     int wake_fd;              /* cancels the request when it becomes readable; 0 or -1: none */
     size_t body_max;          /* a longer answer fails (without on_body); 0: 512 MB */
     bool repeatable;          /* may be sent twice without harm; GET, HEAD and OPTIONS always may */
+    /* If not 0, the request waits while so many others with a limit are connecting, and takes a
+     * connection that becomes idle meanwhile. That wait blocks the thread, and ignores wake_fd. */
+    unsigned dials_max;
+    bool reserves_connection; /* afterwards, only requests with this field may use the connection */
     /* Both are called on the calling thread while the response arrives, and return false to stop.
      * on_head gets the status and the headers. on_body gets the body, which is then not stored. */
     bool (*on_head)(void *userdata, const struct http_response *r);
