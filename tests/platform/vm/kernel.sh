@@ -82,6 +82,7 @@ load_node_image() {
 check_container() {
     local container=$1
     on_node skiff kubeconfig --server 127.0.0.1:6443 | sed 's|^\( *\)server: .*|\1server: https://192.0.2.10:6443\n\1tls-server-name: kubernetes|' >"$KUBECONFIG"
+    check "its node is ready" eventually 60 k wait --for=condition=Ready --timeout=30s nodes --all || return
     on_node ctr --namespace k8s.io images import - <build/images/busybox.tar >/dev/null
     check_network 203.0.113.7
 }
@@ -94,8 +95,10 @@ step_docker() {
     on laptop docker rm --force --volumes skiff >/dev/null
 }
 
+# With --wait, kind would run kubectl in the node without a pause. That leaves the control plane too little of the emulated
+# processor to renew its Leases.
 create_kind_cluster() {
-    on laptop kind create cluster --image skiff.invalid/node --wait 10m --config - \
+    on laptop kind create cluster --image skiff.invalid/node --config - \
         <<<'{kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, networking: {apiServerAddress: 192.0.2.10, apiServerPort: 6443}}'
 }
 
@@ -103,7 +106,7 @@ step_kind() {
     load_node_image && eventually 10 remove_modules nft_hash || return
     check_fails "kind shows which option is missing" 'CONFIG_NFT_HASH' create_kind_cluster
     restore_modules nft_hash
-    check_output "kind creates a cluster" 'Ready after' create_kind_cluster || return
+    check "kind creates a cluster" create_kind_cluster || return
     check_container kind-control-plane
 }
 
