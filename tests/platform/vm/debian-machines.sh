@@ -89,6 +89,7 @@ YAML
 
 # run_steps STEP...: call_steps, and then the result. With DEBUG=1 a shell follows, while the machines still run.
 run_steps() {
+    [[ $1 != on ]] || { "$@"; exit; }
     call_steps "$@"
     if [ -n "${DEBUG:-}" ]; then
         echo "The machines still run. \`$0 apart STEP...\` repeats steps, \`$0 apart on NAME COMMAND\` runs a command, \`exit\` ends all."
