@@ -5,6 +5,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <gnutls/x509.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -369,8 +370,24 @@ static void answer_plain_request(struct httpd_connection *c)
         push(c, text, sizeof text - 1);
 }
 
+/* A client that has ended its output after its ClientHello cannot complete the handshake. An
+ * overloaded server that answered all of them would be too late for the clients that still wait,
+ * too. */
+static bool has_abandoned_hello(int fd)
+{
+    enum { HANDSHAKE_RECORD = 22, MAJOR_VERSION = 3, CLIENT_HELLO = 1 };
+    unsigned char head[6]; /* a record's header and the type of its first message */
+    return poll(&(struct pollfd){.fd = fd, .events = POLLRDHUP}, 1, 0) > 0 &&
+           recv(fd, head, sizeof head, MSG_PEEK | MSG_DONTWAIT) == sizeof head &&
+           head[0] == HANDSHAKE_RECORD && head[1] == MAJOR_VERSION && head[5] == CLIENT_HELLO;
+}
+
 static bool shake_hands(struct httpd_connection *c)
 {
+    if (has_abandoned_hello(c->fd)) {
+        httpd_close(c);
+        return false;
+    }
     for (;;) {
         int rc = gnutls_handshake(c->tls);
         if (rc == GNUTLS_E_SUCCESS)

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Where TLS handshakes are slow, the scheduler and the controller-manager start and work without losing their Leases.
+# Where TLS handshakes are slow, the scheduler and the controller-manager start and work without losing their Leases,
+# and the apiserver spends no time on clients that have given up.
 # suite: tier=full seconds=20 covers=scheduler,controller-manager,common/client,common/http
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
@@ -10,6 +11,10 @@ control_plane_prepare "$(mktemp -d)" "${SKIFF_TEST_PORT:-26440}"
 control_plane_member 0
 control_plane_apiserver 0
 prerequisite "the apiserver is ready" eventually 20 "${CURL[@]}" -f "$API/readyz"
+
+late_hello() { python3 tests/integration/controllers/late_hello.py "${CP_APISERVER[0]}" $((CP_PORT + 10)) "$1"; }
+check_output "a stalled apiserver answers a client that has waited" '^answered$' late_hello waits
+check_output "it makes no handshake for a client that has given up" '^closed$' late_hello leaves
 
 python3 tests/integration/controllers/slow_handshakes.py $((CP_PORT + 11)) $((CP_PORT + 10)) 0.4 >"$CP_DIR/relay.log" &
 CP_PIDS+=($!)
