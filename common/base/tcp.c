@@ -2,6 +2,7 @@
 #include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
@@ -53,6 +54,11 @@ bool tcp_has_unsent(int fd)
     int unsent = 0;
     struct tcp_info info = {0};
     return ioctl(fd, SIOCOUTQNSD, &unsent) == 0 && unsent > 0 && read_info(fd, &info);
+}
+
+bool tcp_has_end_arrived(int fd)
+{
+    return poll(&(struct pollfd){.fd = fd, .events = POLLRDHUP}, 1, 0) > 0;
 }
 
 void tcp_set_cork(int fd, bool is_on)

@@ -15,6 +15,9 @@ void tcp_abort_if_vanished(int fd);
 /* Whether written data still waits for the peer to read. After close(), Linux gives up on such data
  * within minutes. */
 bool tcp_has_unsent(int fd);
+/* Whether the peer has ended its output or the connection has failed, even if data is still unread.
+ * Unlike the others, this one also works for Unix sockets. */
+bool tcp_has_end_arrived(int fd);
 /* While it is on, small writes are collected into large packets. Turning it off sends the rest. */
 void tcp_set_cork(int fd, bool is_on);
 /* Chooses whether close(), or the death of the process, resets the connection, so that the peer

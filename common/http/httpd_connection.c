@@ -5,7 +5,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <gnutls/x509.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -377,7 +376,7 @@ static bool has_abandoned_hello(int fd)
 {
     enum { HANDSHAKE_RECORD = 22, MAJOR_VERSION = 3, CLIENT_HELLO = 1 };
     unsigned char head[6]; /* a record's header and the type of its first message */
-    return poll(&(struct pollfd){.fd = fd, .events = POLLRDHUP}, 1, 0) > 0 &&
+    return tcp_has_end_arrived(fd) &&
            recv(fd, head, sizeof head, MSG_PEEK | MSG_DONTWAIT) == sizeof head &&
            head[0] == HANDSHAKE_RECORD && head[1] == MAJOR_VERSION && head[5] == CLIENT_HELLO;
 }

@@ -115,17 +115,13 @@ static void note_closed_server(struct relay *r)
         r->server_has_closed = o->server_has_closed(o->userdata, connection_fd(r->server));
 }
 
-static bool has_server_end_arrived(const struct relay *r)
-{
-    return poll(&(struct pollfd){.fd = connection_fd(r->server), .events = POLLRDHUP}, 1, 0) > 0;
-}
-
 /* The kernel soon drops what a closed socket cannot send, so that part is read into memory. It is
  * at most one send buffer. */
 static void rescue_last_output(struct relay *r)
 {
     size_t before = r->down.out.len;
-    while (!r->down.has_ended && !has_server_end_arrived(r) && rescued_by_all < RESCUED_MAX) {
+    while (!r->down.has_ended && !tcp_has_end_arrived(connection_fd(r->server)) &&
+           rescued_by_all < RESCUED_MAX) {
         size_t length = r->down.out.len;
         if (!fetch(r, &r->down) &&
             connection_wait(r->server, CONNECTION_READ, time_monotonic_ms() + 100, -1) !=

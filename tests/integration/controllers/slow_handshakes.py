@@ -16,7 +16,6 @@ async def copy(reader, writer):
 
 
 async def relay(client_reader, client_writer):
-    print("connection", flush=True)
     time.sleep(float(sys.argv[3]))
     server_reader, server_writer = await asyncio.open_connection("127.0.0.1", int(sys.argv[2]))
     await asyncio.gather(copy(client_reader, server_writer), copy(server_reader, client_writer))
