@@ -23,7 +23,9 @@ choose_qemu() {
         accelerated=(qemu-system-x86_64 -machine "q35,accel=kvm" -cpu "host,-arch-capabilities")
         emulated=(qemu-system-x86_64 -machine q35 -cpu Nehalem)
     fi
-    if kvm_works "${accelerated[@]}"; then qemu=("${accelerated[@]}"); else qemu=("${emulated[@]}"); fi
+    qemu=("${accelerated[@]}") hardening=mitigations=off
+    # With random addresses, QEMU 7 translates a program's code again for each process.
+    kvm_works "${qemu[@]}" || qemu=("${emulated[@]}") hardening+=' norandmaps'
 }
 
 # switch_on NAME: its disk is a copy of the image that lasts across reboots.
@@ -38,7 +40,7 @@ switch_on() {
     ip tuntap add "v-$1" mode tap && ip link set "v-$1" master "$bridge" up || return
     TMPDIR=$run "${qemu[@]}" -name "$1" -smp "${VM_PROCESSORS:-1}" -m "${VM_MEMORY:-1536}" -nodefaults -no-user-config -display none -serial "file:$run/$1.console" \
         -kernel "$image/vmlinuz" -initrd "$image/initrd" \
-        -append "console=$console quiet mitigations=off net.ifnames=0 systemd.hostname=$1 ip=$address::$subnet.1:255.255.255.0::eth0:none" \
+        -append "console=$console quiet $hardening net.ifnames=0 systemd.hostname=$1 ip=$address::$subnet.1:255.255.255.0::eth0:none" \
         -drive "file=$image/disk,if=none,id=disk,format=raw,snapshot=on" -device virtio-blk-pci,drive=disk -device virtio-rng-pci \
         -netdev "tap,id=net,ifname=v-$1,script=no,downscript=no" \
         -device "virtio-net-pci,netdev=net,romfile=,mac=52:54:00:5a:00:$(printf %02x "${address##*.}")" -daemonize \
