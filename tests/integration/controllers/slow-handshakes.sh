@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Where TLS handshakes are slow, the scheduler and the controller-manager start and work without losing their Leases,
-# and the apiserver spends no time on clients that have given up.
-# suite: tier=full seconds=20 covers=scheduler,controller-manager,common/client,common/http
+# the apiserver spends no time on clients that have given up, and the sandbox's scripts keep waiting.
+# suite: tier=full seconds=30 covers=scheduler,controller-manager,common/client,common/http,deploy/lib
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh
@@ -15,6 +15,16 @@ prerequisite "the apiserver is ready" eventually 20 "${CURL[@]}" -f "$API/readyz
 late_hello() { python3 tests/integration/controllers/late_hello.py "${CP_APISERVER[0]}" $((CP_PORT + 10)) "$1"; }
 check_output "a stalled apiserver answers a client that has waited" '^answered$' late_hello waits
 check_output "it makes no handshake for a client that has given up" '^closed$' late_hello leaves
+
+cp "$KUBECONFIG" "$CP_DIR/admin.kubeconfig"
+sandbox_kubectl() { bash -c '. deploy/lib.sh; . deploy/lib/kubectl.sh; CLUSTER=$1; patient_kubectl --cache-dir= "${@:2}"' - "$CP_DIR" "$@"; }
+kill -STOP "${CP_APISERVER[0]}"
+sandbox_kubectl get --raw /readyz >"$CP_DIR/kubectl.out" 2>"$CP_DIR/kubectl.err" &
+eventually 30 test -s "$CP_DIR/kubectl.err"
+kill -CONT "${CP_APISERVER[0]}"
+wait $!
+check_equal "the sandbox's kubectl outlasts a handshake that times out" '0 ok' "$? $(<"$CP_DIR/kubectl.out")"
+check_fails "it reports any other error" '^Error from server \(NotFound\)' sandbox_kubectl get pod missing
 
 python3 tests/integration/controllers/slow_handshakes.py $((CP_PORT + 11)) $((CP_PORT + 10)) 0.4 >"$CP_DIR/relay.log" &
 CP_PIDS+=($!)
