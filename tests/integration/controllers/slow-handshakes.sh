@@ -17,7 +17,9 @@ check_output "a stalled apiserver answers a client that has waited" '^answered$'
 check_output "it makes no handshake for a client that has given up" '^closed$' late_hello leaves
 
 cp "$KUBECONFIG" "$CP_DIR/admin.kubeconfig"
-sandbox_kubectl() { bash -c '. deploy/lib.sh; . deploy/lib/kubectl.sh; CLUSTER=$1; patient_kubectl --cache-dir= "${@:2}"' - "$CP_DIR" "$@"; }
+sandbox_kubectl() {
+    bash -c '. deploy/lib.sh; . deploy/lib/kubectl.sh; CLUSTER=$1; patient_kubectl --cache-dir= "${@:2}"' - "$CP_DIR" "$@"
+}
 kill -STOP "${CP_APISERVER[0]}"
 sandbox_kubectl get --raw /readyz >"$CP_DIR/kubectl.out" 2>"$CP_DIR/kubectl.err" &
 eventually 30 test -s "$CP_DIR/kubectl.err"
