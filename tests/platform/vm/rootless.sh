@@ -5,6 +5,7 @@
 #   load, unload                  give it the image; empty it
 #   kind, two_nodes, alone        replace the cluster with a new one, and check it
 #   slirp                         like alone, on the network of Podman 4
+#   early_exec                    run a command in a node whose systemd is still starting
 #   restart, copy                 stop and start that cluster's node; start a prepared image of it
 #   refusals                      rootless Podman on a computer that lacks something
 #   DEBUG=1                       opens a shell at the end, while the machine still runs
@@ -131,6 +132,19 @@ step_slirp() {
     return 0
 }
 
+# The generator holds systemd at the point where it has left the root cgroup, but has not passed any controller on.
+step_early_exec() {
+    remove_cluster
+    node=skiff
+    on laptop 'install /dev/stdin /srv/hold' <<<$'#!/bin/sh\nuntil pgrep -x tail; do sleep 1; done'
+    check "$engine runs a node" as_owner "$engine run --detach --name skiff --privileged \
+        --volume /srv/hold:/etc/systemd/system-generators/hold $NODE_IMAGE init" || return
+    check "systemd is starting" eventually 20 in_node 'pgrep -x hold' || return
+    check "a command keeps running in the node" as_owner "$engine exec --detach skiff tail -f /dev/null"
+    check "systemd passes the controllers on" eventually 6 in_node 'grep -w pids /sys/fs/cgroup/system.slice/cgroup.controllers'
+    return 0
+}
+
 step_restart() { check_restart; }
 
 step_copy() {
@@ -162,6 +176,6 @@ step_refusals() {
     set_subordinate_ids 65536
 }
 
-(($#)) || set -- boot podman load kind copy two_nodes restart alone restart slirp refusals unload \
-    docker load kind two_nodes alone restart unload root_podman load kind two_nodes alone restart
+(($#)) || set -- boot podman load early_exec kind copy two_nodes restart alone restart slirp refusals unload \
+    docker load early_exec kind two_nodes alone restart unload root_podman load early_exec kind two_nodes alone restart
 run_steps "$@"
