@@ -32,7 +32,7 @@ END
 for _ in {1..200}; do [ -S "$share/socket" ] || sleep 0.1; done
 timeout 1200 qemu-system-x86_64 -machine q35,accel=tcg,memory-backend=memory -cpu max,-la57,-erms -m 1024 -object memory-backend-memfd,id=memory,size=1024M,share=on \
     -nodefaults -no-user-config -display none -no-reboot -serial stdio -kernel "$image/vmlinuz" -initrd "$image/initrd" \
-    -append "console=ttyS0 quiet mitigations=off panic=-1 skiff.boot=/start" -device virtio-rng-pci \
+    -append "console=ttyS0 quiet mitigations=off norandmaps panic=-1 skiff.boot=/start" -device virtio-rng-pci \
     -chardev "socket,id=share,path=$share/socket" -device vhost-user-fs-pci,chardev=share,tag=skiff </dev/null | tee "$share/console"
 grep -q '^exit status 0' "$share/console"
 status=$?

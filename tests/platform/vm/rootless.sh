@@ -89,11 +89,14 @@ load_with_kind() {
     check "kind loads an image" as_owner "$command"
 }
 
-create_alone() { # image, options
+run_node() { # image, options
     remove_cluster
     node=skiff
-    check "$engine runs a node" as_owner "$engine run --detach --name skiff --privileged --volume skiff:/var ${2:-} \
-        --publish 127.0.0.1:6443:6443 ${PORTS[*]/#/--publish 127.0.0.1:} $1 init" || return
+    check "$engine runs a node" as_owner "$engine run --detach --name skiff --privileged $2 $1 init"
+}
+
+create_alone() { # image, options
+    run_node "$1" "--volume skiff:/var ${2:-} --publish 127.0.0.1:6443:6443 ${PORTS[*]/#/--publish 127.0.0.1:}" || return
     check "which becomes ready" use_kubeconfig "$engine exec skiff kubeconfig || { $engine logs --tail 30 skiff >&2; false; }" || return
     check "and imports an image" in_node 'ctr --namespace k8s.io images import - </srv/busybox.tar'
 }
@@ -134,11 +137,8 @@ step_slirp() {
 
 # The generator holds systemd at the point where it has left the root cgroup, but has not passed any controller on.
 step_early_exec() {
-    remove_cluster
-    node=skiff
     on laptop 'install /dev/stdin /srv/hold' <<<$'#!/bin/sh\nuntil pgrep -x tail; do sleep 1; done'
-    check "$engine runs a node" as_owner "$engine run --detach --name skiff --privileged \
-        --volume /srv/hold:/etc/systemd/system-generators/hold $NODE_IMAGE init" || return
+    run_node $NODE_IMAGE '--volume /srv/hold:/etc/systemd/system-generators/hold' || return
     check "systemd is starting" eventually 20 in_node 'pgrep -x hold' || return
     check "a command keeps running in the node" as_owner "$engine exec --detach skiff tail -f /dev/null"
     check "systemd passes the controllers on" eventually 6 in_node 'grep -w pids /sys/fs/cgroup/system.slice/cgroup.controllers'
