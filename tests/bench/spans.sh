@@ -50,7 +50,8 @@ function request()
 end
 LUA
     load() { KIND=$2 ROUND=$3 wrk -t1 -c16 -d"$LOAD_SECONDS"s -s "$work/load.lua" "${url[$1]}" | awk '/requests in/ {n = $1} /Non-2xx/ {n -= $NF} END {print n}'; }
-    used() { for pid in ${pids[$1]}; do cat /proc/"$pid"/task/*/schedstat; done | awk '{sum += $1} END {printf "%.0f", sum}'; }
+    # shellcheck disable=SC2086 # a list of process IDs
+    used() { cpu_nanoseconds ${pids[$1]}; }
     for mode in off on; do
         CP_DIR=$work/$mode CP_PORT=$((CP_PORT + 20)) API=https://127.0.0.1:$((CP_PORT + 10))
         CP_APISERVER_FLAGS=(--token-auth-file="$work/tokens.csv")

@@ -29,7 +29,7 @@ create_backend() { # name, endpoints
 tree_cpu_us() {
     local pid
     for pid in "${PID[$1]}" $(pgrep -x nginx); do
-        cat /proc/"$pid"/task/*/schedstat
+        cpu_nanoseconds "$pid"
         awk '{print ($16 + $17) * 1e7}' "/proc/$pid/stat"
     done | awk '{sum += $1} END {printf "%.0f", sum / 1000}'
 }
