@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The second part of `make test-vm`: three virtual machines, each control plane and worker, and no other host. They serve, one of them loses its
-# power, the others go on, it comes back. The cluster stands beside any other. Emulated, all this takes a quarter of an hour.
+# power, the others go on, it comes back. The cluster stands beside any other. Emulated, all this takes 40 minutes.
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 if [ "${1:-}" != apart ]; then
