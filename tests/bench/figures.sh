@@ -11,6 +11,5 @@ rate_or_unmeasured() { if [[ ${1:-} =~ ^[1-9] && ${2:-0} == 0 ]]; then echo "$1"
 # sized NORMAL TINY: prints the second value with BENCH_SIZE=tiny, which only shows that a section still measures.
 sized() { if [[ ${BENCH_SIZE:-} == tiny ]]; then echo "$2"; else echo "$1"; fi; }
 
-# cpu_nanoseconds PID...: the sum of the processes' CPU clocks, with the IDs that clock_getcpuclockid(3) gives them.
-# /proc/PID/stat is too coarse for short loads, and /proc/PID/task lacks the threads that have ended.
-cpu_nanoseconds() { python3 -c 'import sys, time; print(sum(time.clock_gettime_ns(~int(pid) << 3 | 2) for pid in sys.argv[1:]))' "$@"; }
+# cpu_nanoseconds PID...: the CPU time of these processes together.
+cpu_nanoseconds() { python3 tests/tools/cpu_clock.py "$@"; }

@@ -1,6 +1,7 @@
 """policies.py PKI OURS OUR_PID [THEIRS THEIR_PID]: rounds of creates without and with the policies take turns; prints medians and ranges."""
-import ctypes, os, statistics, sys, time
+import os, statistics, sys, time
 from api_checks import Api, eventually, named
+from cpu_clock import cpu_clock
 
 ROUNDS, CREATES = 5, int(os.environ["CREATES"])
 GROUP = "/apis/admissionregistration.k8s.io/v1"
@@ -30,12 +31,11 @@ def time_creates(api, pid, judged):
     """Microseconds of the server's processor time for one."""
     if not eventually(lambda: (api.ask("POST", DEPLOYMENTS + "?dryRun=All", deployment(6)).status == 422) == judged):
         raise SystemExit("the bindings have no effect")
-    clock = ctypes.c_int()
-    ctypes.CDLL(None).clock_getcpuclockid(int(pid), ctypes.byref(clock))
-    began = time.clock_gettime(clock.value)
+    clock = cpu_clock(pid)
+    began = time.clock_gettime(clock)
     for _ in range(CREATES):
         api.must("POST", DEPLOYMENTS, deployment(3))
-    return (time.clock_gettime(clock.value) - began) / CREATES * 1e6
+    return (time.clock_gettime(clock) - began) / CREATES * 1e6
 
 
 def median_and_range(values):

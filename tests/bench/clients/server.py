@@ -1,6 +1,5 @@
 """One control plane of the benchmark: its CPU time, and requests to it with curl over HTTP/2."""
 import collections
-import ctypes
 import itertools
 import json
 import pathlib
@@ -9,14 +8,10 @@ import subprocess
 import sys
 import time
 
+from cpu_clock import cpu_clock
+
 Request = collections.namedtuple("Request", "path accept gzip method body content_type",
                                  defaults=("application/json", False, "GET", None, "application/json"))
-
-
-def cpu_clock(pid):
-    clock = ctypes.c_int()
-    ctypes.CDLL(None).clock_getcpuclockid(int(pid), ctypes.byref(clock))
-    return clock.value
 
 
 def sending_ms(server, size, clients):
